@@ -119,7 +119,7 @@ package final class EventFile: EventSink {
                 var event = Event(.lifecycle, at: now())
                 event.add("event", .text("events dropped"))
                 event.add("count", .number(Int64(work.dropped)))
-                event.encoded(into: &work.octets)
+                work.octets += event.encoded()
                 work.octets.append(0x0A)
             }
             if writer.write(work.octets) {

@@ -1,8 +1,11 @@
 /// Looks into an encoded event without parsing it.
 package enum EventLine {
     /// Every line starts with `{"at":"2026-01-31T08:00:00.000+00:00","kind":"`.
-    package static let (timeOffset, timeOctets, kindOffset) = (7, 29, 46)
+    @inlinable package static var timeOffset: Int { 7 }
+    @inlinable package static var timeOctets: Int { 29 }
+    @inlinable package static var kindOffset: Int { 46 }
 
+    @inlinable
     package static func has(kind: StaticString, _ line: UnsafeRawBufferPointer) -> Bool {
         let end = kindOffset + kind.utf8CodeUnitCount
         return line.count > end && line[end] == 0x22
@@ -17,6 +20,10 @@ package enum EventLine {
     /// The time in UTC, as the line has it.
     package static func timeText(of line: [UInt8]) -> String {
         String(decoding: line.dropFirst(timeOffset).prefix(timeOctets), as: UTF8.self)
+    }
+
+    package static func has(field name: StaticString, _ line: UnsafeRawBufferPointer) -> Bool {
+        rest(after: name, in: line) != nil
     }
 
     /// The value of a field that is a text, a number or a flag. A text ends at its first quotation mark.

@@ -15,12 +15,17 @@ package enum Base64 {
     /// Other modules call the generic function unspecialised, and a generic iterator is many times slower than an array.
     private static func encode(array octets: [UInt8]) -> [UInt8] {
         let alphabet = alphabet
-        var text = [UInt8](repeating: 0x3D, count: (octets.count + 2) / 3 * 4)
-        for group in 0..<text.count / 4 {
-            let count = min(3, octets.count - 3 * group)
-            var bits = 0
-            for index in 0..<count { bits |= Int(octets[3 * group + index]) &<< (16 - 8 * index) }
-            for index in 0...count { text[4 * group + index] = alphabet[bits &>> (18 - 6 * index) & 63] }
+        var text: [UInt8] = []
+        text.append(atMost: (octets.count + 2) / 3 * 4) { writer in
+            for start in stride(from: 0, to: octets.count, by: 3) {
+                let count = min(3, octets.count - start)
+                let (second, third) = (count > 1 ? octets[start + 1] : 0, count > 2 ? octets[start + 2] : 0)
+                let bits = Int(octets[start]) << 16 | Int(second) << 8 | Int(third)
+                writer.put(alphabet[bits >> 18])
+                writer.put(alphabet[bits >> 12 & 63])
+                writer.put(count > 1 ? alphabet[bits >> 6 & 63] : 0x3D)
+                writer.put(count > 2 ? alphabet[bits & 63] : 0x3D)
+            }
         }
         return text
     }

@@ -1,21 +1,10 @@
-extension IPAddress {
-    /// Appends the text form, without a String on the way.
-    package func append(to text: inout [UInt8]) {
-        switch self {
-        case .v4(let bits):
-            for shift: UInt32 in [24, 16, 8, 0] {
-                text.appendSmall(UInt8(truncatingIfNeeded: bits >> shift))
-                if shift > 0 { text.append(0x2E) }
-            }
-        case .v6: text.append(contentsOf: description.utf8)
+extension OctetWriter {
+    /// Writes the text form. IPv4 needs no String for it.
+    package mutating func put(_ address: IPAddress) {
+        guard case .v4(let bits) = address else { return put(text: address.description) }
+        for shift in stride(from: 24, through: 0, by: -8) {
+            put(decimal: UInt8(truncatingIfNeeded: bits >> shift))
+            if shift > 0 { put(0x2E) }
         }
-    }
-}
-
-extension [UInt8] {
-    fileprivate mutating func appendSmall(_ number: UInt8) {
-        if number >= 100 { append(0x30 + number / 100) }
-        if number >= 10 { append(0x30 + number / 10 % 10) }
-        append(0x30 + number % 10)
     }
 }

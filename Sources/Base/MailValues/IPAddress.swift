@@ -134,7 +134,7 @@ extension IPAddress: CustomStringConvertible {
     /// Dotted decimal, or the canonical form of IPv6 (lower case, the longest run of zeros as `::`).
     package var description: String {
         switch self {
-        case .v4(let bits): return "\(bits >> 24).\(bits >> 16 & 255).\(bits >> 8 & 255).\(bits & 255)"
+        case .v4: return String(atMost: "255.255.255.255".utf8.count) { $0.put(self) }
         case .v6(let high, let low):
             let groups = (0..<8).map { (index: Int) -> UInt16 in
                 let shift: Int = 48 - 16 * (index % 4)

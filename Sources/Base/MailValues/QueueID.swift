@@ -45,27 +45,25 @@ package struct QueueID: Hashable, Comparable, Sendable {
 }
 
 extension QueueID: CustomStringConvertible, LosslessStringConvertible {
-    private static let alphabet: [UInt8] = Array("0123456789ABCDEFGHJKMNPQRSTVWXYZ".utf8)
+    /// People see an id as so many letters of Crockford's base 32.
+    @inlinable package static var textOctets: Int { 26 }
 
-    /// The 26 letters of Crockford's base 32 in which people see the id.
-    package var text: [UInt8] { [UInt8](atMost: 26) { spell(into: $0) } }
-
-    package var description: String { String(unsafeUninitializedCapacity: 26) { spell(into: $0) } }
-
-    private func spell(into buffer: UnsafeMutableBufferPointer<UInt8>) -> Int {
-        let alphabet = Self.alphabet
-        var (high, low) = (high, low)
-        for index in (0..<26).reversed() {
-            buffer[index] = alphabet[Int(low & 31)]
-            low = low >> 5 | high << 59
-            high >>= 5
-        }
-        return 26
+    fileprivate static var alphabet: UnsafeBufferPointer<UInt8> {
+        let letters: StaticString = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
+        return UnsafeBufferPointer(start: letters.utf8Start, count: letters.utf8CodeUnitCount)
     }
+
+    package var text: [UInt8] {
+        var text: [UInt8] = []
+        text.append(atMost: Self.textOctets) { $0.put(self) }
+        return text
+    }
+
+    package var description: String { String(atMost: Self.textOctets) { $0.put(self) } }
 
     package init?(_ description: String) {
         let letters = Array(description.utf8)
-        guard letters.count == 26 else { return nil }
+        guard letters.count == Self.textOctets else { return nil }
         var high: UInt64 = 0
         var low: UInt64 = 0
         for (index, letter) in letters.enumerated() {
@@ -76,5 +74,17 @@ extension QueueID: CustomStringConvertible, LosslessStringConvertible {
             low = low << 5 | UInt64(value)
         }
         self.init(high: high, low: low)
+    }
+}
+
+extension OctetWriter {
+    package mutating func put(_ id: QueueID) {
+        let (start, alphabet) = (next(QueueID.textOctets), QueueID.alphabet)
+        var (high, low) = (id.high, id.low)
+        for index in (0..<QueueID.textOctets).reversed() {
+            start[index] = alphabet[Int(low & 31)]
+            low = low >> 5 | high << 59
+            high >>= 5
+        }
     }
 }

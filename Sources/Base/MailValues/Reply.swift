@@ -57,28 +57,36 @@ package struct Reply: Hashable, Sendable {
     /// Appends the wire form, CRLF at the end of each line; the enhanced status stands on every line (RFC
     /// 2034 §4).
     package func append(to octets: inout [UInt8]) {
-        var text = text
-        text.withUTF8 { all in
+        text.withOctets { all in
             var rest = all[...]
             while true {
                 let end = rest.firstIndex(of: 0x0A)
-                octets.appendDecimal(code)
-                octets.append(end == nil ? 0x20 : 0x2D)
-                if let enhanced {
-                    octets.appendDecimal(enhanced.statusClass)
-                    octets.append(0x2E)
-                    octets.appendDecimal(enhanced.subject)
-                    octets.append(0x2E)
-                    octets.appendDecimal(enhanced.detail)
-                    octets.append(0x20)
+                let line = UnsafeBufferPointer(rebasing: rest[..<(end ?? rest.endIndex)])
+                octets.append(atMost: line.count + Self.framingOctetsMost) {
+                    put(line, isLast: end == nil, to: &$0)
                 }
-                octets.append(contentsOf: rest[..<(end ?? rest.endIndex)])
-                octets.append(0x0D)
-                octets.append(0x0A)
                 guard let end else { return }
                 rest = rest[(end + 1)...]
             }
         }
+    }
+
+    /// Code, enhanced status and CRLF, with the largest numbers that their types allow.
+    private static let framingOctetsMost = 24
+
+    private func put(_ line: UnsafeBufferPointer<UInt8>, isLast: Bool, to writer: inout OctetWriter) {
+        writer.put(decimal: code)
+        writer.put(isLast ? 0x20 : 0x2D)
+        if let enhanced {
+            writer.put(decimal: enhanced.statusClass)
+            writer.put(0x2E)
+            writer.put(decimal: enhanced.subject)
+            writer.put(0x2E)
+            writer.put(decimal: enhanced.detail)
+            writer.put(0x20)
+        }
+        writer.put(line)
+        writer.put("\r\n")
     }
 }
 

@@ -8,10 +8,10 @@ extension String {
 
     /// Joins two texts with one allocation. The separator must be ASCII.
     package init(_ first: String, joinedBy separator: Unicode.Scalar, _ second: String) {
-        self.init(unsafeUninitializedCapacity: first.utf8.count + 1 + second.utf8.count) { room in
-            let end = first.withOctets { room.initialize(fromContentsOf: $0) }
-            room[end] = UInt8(ascii: separator)
-            return second.withOctets { room[(end + 1)...].initialize(fromContentsOf: $0) }
+        self.init(atMost: first.utf8.count + 1 + second.utf8.count) { writer in
+            writer.put(text: first)
+            writer.put(UInt8(ascii: separator))
+            writer.put(text: second)
         }
     }
 }

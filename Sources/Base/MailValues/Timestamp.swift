@@ -13,14 +13,17 @@ package struct Timestamp: Hashable, Comparable, Sendable {
         left.milliseconds < right.milliseconds
     }
 
+    @inlinable
     package static func + (moment: Timestamp, wait: Duration) -> Timestamp {
         Timestamp(milliseconds: moment.milliseconds + wait.wholeMilliseconds)
     }
 
+    @inlinable
     package static func - (moment: Timestamp, wait: Duration) -> Timestamp {
         Timestamp(milliseconds: moment.milliseconds - wait.wholeMilliseconds)
     }
 
+    @inlinable
     package static func - (later: Timestamp, earlier: Timestamp) -> Duration {
         .milliseconds(later.milliseconds - earlier.milliseconds)
     }
@@ -31,7 +34,11 @@ extension Duration {
     package var size: Duration { self < .zero ? .zero - self : self }
 
     @inlinable
-    package var wholeMilliseconds: Int64 { Int64(attoseconds / 1_000_000_000_000_000) }
+    package var wholeMilliseconds: Int64 {
+        // A division of 128 bits is slow. 10^15 is 2^15 times 5^15, so 64 bits are enough for six days.
+        if let shifted = UInt64(exactly: attoseconds >> 15) { return Int64(shifted / 30_517_578_125) }
+        return Int64(attoseconds / 1_000_000_000_000_000)
+    }
 }
 
 /// A moment as a calendar in UTC shows it; computed without tables, so that no library is needed below the
@@ -78,23 +85,16 @@ package struct CivilTime: Equatable, Sendable {
 }
 
 extension Timestamp {
-    /// Appends `2026-11-24T15:19:52.123+00:00` (RFC 3339).
+    /// The longest text of either form.
+    @inlinable package static var textOctetsMost: Int { 40 }
+
+    /// The nearest moment whose year has four digits (RFC 3339 §5.6).
+    package var clampedToRFC3339: Timestamp {
+        Timestamp(milliseconds: min(max(milliseconds, -62_167_219_200_000), 253_402_300_799_999))
+    }
+
     package func appendRFC3339(to text: inout [UInt8]) {
-        let civil = CivilTime(self)
-        text.appendDecimal(civil.year, width: 4)
-        text.append(0x2D)
-        text.appendDecimal(civil.month, width: 2)
-        text.append(0x2D)
-        text.appendDecimal(civil.day, width: 2)
-        text.append(0x54)
-        text.appendDecimal(civil.hour, width: 2)
-        text.append(0x3A)
-        text.appendDecimal(civil.minute, width: 2)
-        text.append(0x3A)
-        text.appendDecimal(civil.second, width: 2)
-        text.append(0x2E)
-        text.appendDecimal(civil.millisecond, width: 3)
-        text.append(contentsOf: "+00:00".utf8)
+        text.append(atMost: Self.textOctetsMost) { $0.put(rfc3339: CivilTime(self)) }
     }
 
     package var rfc3339: String {
@@ -103,50 +103,48 @@ extension Timestamp {
         return String(decoding: text, as: UTF8.self)
     }
 
-    private static let weekdays: [StaticString] = ["Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"]
-    private static let months: [StaticString] = [
-        "Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec",
-    ]
-
-    /// Appends `Tue, 24 Nov 2026 15:19:52 +0000` (RFC 5322 §3.3).
     package func appendMailDate(to text: inout [UInt8]) {
-        let civil = CivilTime(self)
-        text.append(Self.weekdays[civil.weekday])
-        text.append(contentsOf: ", ".utf8)
-        text.appendDecimal(civil.day, width: 1)
-        text.append(0x20)
-        text.append(Self.months[civil.month - 1])
-        text.append(0x20)
-        text.appendDecimal(civil.year, width: 4)
-        text.append(0x20)
-        text.appendDecimal(civil.hour, width: 2)
-        text.append(0x3A)
-        text.appendDecimal(civil.minute, width: 2)
-        text.append(0x3A)
-        text.appendDecimal(civil.second, width: 2)
-        text.append(contentsOf: " +0000".utf8)
+        text.append(atMost: Self.textOctetsMost) { $0.put(mailDate: CivilTime(self)) }
     }
 }
 
-extension [UInt8] {
-    /// Appends a number in decimal, with leading zeros up to `width`.
-    package mutating func appendDecimal(_ number: some BinaryInteger, width: Int = 1) {
-        if width == 1, number >= 0, number < 10 { return append(0x30 + UInt8(number)) }
-        if number < 0 { append(0x2D) }
-        // Only divisions by a constant, which the compiler turns into multiplications.
-        var rest = UInt64(number.magnitude)
-        var digits = InlineArray<20, UInt8>(repeating: 0)
-        var first = digits.count
-        repeat {
-            first -= 1
-            digits[first] = 0x30 + UInt8(rest % 10)
-            rest /= 10
-        } while rest > 0
-        for _ in 0..<Swift.max(0, width - (digits.count - first)) { append(0x30) }
-        for index in first..<digits.count { append(digits[index]) }
+extension OctetWriter {
+    /// Writes `2026-11-24T15:19:52.123+00:00` (RFC 3339).
+    package mutating func put(rfc3339 civil: CivilTime) {
+        put(decimal: civil.year, width: 4)
+        put(0x2D, twoDigits: civil.month)
+        put(0x2D, twoDigits: civil.day)
+        put(0x54, timeOfDay: civil)
+        put(0x2E)
+        put(decimal: civil.millisecond, width: 3)
+        put("+00:00")
     }
 
-    package mutating func append(_ text: StaticString) {
-        text.withUTF8Buffer { append(contentsOf: $0) }
+    /// Writes `Tue, 24 Nov 2026 15:19:52 +0000` (RFC 5322 §3.3).
+    package mutating func put(mailDate civil: CivilTime) {
+        put(name: civil.weekday, in: "SunMonTueWedThuFriSat")
+        put(", ")
+        put(decimal: civil.day)
+        put(0x20)
+        put(name: civil.month - 1, in: "JanFebMarAprMayJunJulAugSepOctNovDec")
+        put(0x20)
+        put(decimal: civil.year, width: 4)
+        put(0x20, timeOfDay: civil)
+        put(" +0000")
+    }
+
+    private mutating func put(name index: Int, in names: StaticString) {
+        put(UnsafeBufferPointer(start: names.utf8Start + 3 * index, count: 3))
+    }
+
+    private mutating func put(_ separator: UInt8, timeOfDay civil: CivilTime) {
+        put(separator, twoDigits: civil.hour)
+        put(0x3A, twoDigits: civil.minute)
+        put(0x3A, twoDigits: civil.second)
+    }
+
+    private mutating func put(_ separator: UInt8, twoDigits number: Int) {
+        let (start, number) = (next(3), UInt8(number))
+        (start[0], start[1], start[2]) = (separator, 0x30 + number / 10, 0x30 + number % 10)
     }
 }

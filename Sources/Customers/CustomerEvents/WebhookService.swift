@@ -264,5 +264,5 @@ package final class WebhookService: Service, LedgerWatcher {
 
 extension EventLine {
     /// A handover copies a message's history. The member that recorded it has counted and sent those events.
-    static func isHandedOver(_ line: [UInt8]) -> Bool { value("member", in: line) != nil }
+    static func isHandedOver(_ line: [UInt8]) -> Bool { line.withUnsafeBytes { has(field: "member", $0) } }
 }

@@ -45,11 +45,12 @@ package final class CustomerDirectory: Sendable {
         let objects: FileObjects
         let hasTenants: Bool
         let hasDomains: Bool
+        let isEmpty: Bool
         let derived = Mutex<[Group: (revision: UInt64?, value: any Sendable)]>([:])
 
         init(_ objects: FileObjects) {
             (self.objects, hasTenants) = (objects, objects.table.count(of: .tenant) > 0)
-            hasDomains = !objects.domains.isEmpty
+            (hasDomains, isEmpty) = (!objects.domains.isEmpty, objects.table.items.isEmpty)
         }
     }
 
@@ -90,7 +91,7 @@ package final class CustomerDirectory: Sendable {
         return layer.hasDomains ? layer.objects.domains.value(for: domain) : nil
     }
 
-    package var isEmpty: Bool { stored.isEmpty && file.table.items.isEmpty }
+    package var isEmpty: Bool { stored.isEmpty && layer.isEmpty }
     package var hasTenants: Bool { stored.hasTenants || layer.hasTenants }
     package var isUsed: Bool { !stored.isEmpty || layer.hasTenants }
     /// Grows with each change of the stored objects.

@@ -17,7 +17,7 @@ package struct CountedEvent: Sendable, Equatable {
         line.withUnsafeBytes { line in
             (EventLine.has(kind: "delivery", line) || EventLine.has(kind: "deferral", line)
                 || EventLine.has(kind: "bounce", line) || EventLine.has(kind: "expiration", line))
-                && EventLine.value("source_pool", in: line) != nil
+                && EventLine.has(field: "source_pool", line)
         }
     }
 

@@ -93,12 +93,19 @@ struct EventEncodingTests {
             line(Event(.store, at: moment, fields: [("n", .number(number))])).hasSuffix("\"n\":\(number)}"))
     }
 
-    @Test("a line is appended to what is there already")
-    func appends() {
-        var octets = Array("before ".utf8)
-        let event = Event(.hold, at: moment, message: id, fields: [("reason", .text("campaign"))])
-        event.encoded(into: &octets)
-        #expect(octets == Array("before ".utf8) + event.encoded())
+    @Test("a copy of an event gets its own fields")
+    func copies() {
+        let first = Event(.hold, at: moment, fields: [("none", .list([]))])
+        var second = first
+        second.add("reason", "campaign")
+        #expect(line(first).hasSuffix(#""kind":"hold","none":[]}"#))
+        #expect(line(second).hasSuffix(#""none":[],"reason":"campaign"}"#))
+    }
+
+    @Test("a wrong clock does not move the kind", arguments: [Int64.min, .max])
+    func wrongClock(milliseconds: Int64) {
+        let event = Event(.hold, at: Timestamp(milliseconds: milliseconds))
+        #expect(EventLine.kind(of: event.encoded()) == .hold)
     }
 
     @Test("the longest kind, a full id and extreme numbers fit")

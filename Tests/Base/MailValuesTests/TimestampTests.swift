@@ -22,6 +22,24 @@ struct TimestampTests {
     }
 
     @Test(
+        "short and long durations give the same milliseconds",
+        arguments: [0, 1, 604_462_909, 604_462_910, 1 << 40])
+    func wholeMillisecondsOfAnyLength(count: Int64) {
+        #expect(Duration.milliseconds(count).wholeMilliseconds == count)
+        #expect((Duration.milliseconds(count + 1) - Duration(attoseconds: 1)).wholeMilliseconds == count)
+    }
+
+    @Test("the texts of the most distant moments fit", arguments: [Int64.min, .max])
+    func distant(milliseconds: Int64) {
+        let moment = Timestamp(milliseconds: milliseconds)
+        var mailDate: [UInt8] = []
+        moment.appendMailDate(to: &mailDate)
+        #expect(mailDate.count <= Timestamp.textOctetsMost)
+        #expect(moment.rfc3339.utf8.count <= Timestamp.textOctetsMost)
+        #expect(moment.clampedToRFC3339.rfc3339.hasPrefix(milliseconds < 0 ? "0000-01-01T" : "9999-12-31T"))
+    }
+
+    @Test(
         "a moment is shown as RFC 3339 and RFC 5322 write it",
         arguments: [
             Case(0, "1970-01-01T00:00:00.000+00:00", "Thu, 1 Jan 1970 00:00:00 +0000"),

@@ -84,10 +84,9 @@ package struct RecipientGroup: Sendable, Equatable {
     /// Groups that contain each recipient exactly once, mildest first. The recipients of one have the same owners.
     static func partition(_ groups: [Self], of recipients: [Recipient]) -> [Self] {
         let isUniform = recipients.haveSameOwners
-        if isUniform, groups.count == 1, !recipients.isEmpty,
-            groups[0].recipients.elementsEqual(recipients.indices)
-        {
-            return groups
+        if isUniform, !recipients.isEmpty {
+            if groups.isEmpty { return [Self(recipients: Array(recipients.indices))] }
+            if groups.count == 1, groups[0].recipients.elementsEqual(recipients.indices) { return groups }
         }
         var remaining = Set(recipients.indices)
         var (places, parts) = ([[MailOwner]: Int](), [[Self]]())

@@ -20,6 +20,7 @@ struct ControlFields {
 
     /// Nil if the header has none.
     init?(in header: HeaderEdit) {
+        guard header.hasExtensionField else { return nil }
         for name in Name.allCases {
             if let value = header.values(of: name.rawValue).first { values[name] = value }
         }

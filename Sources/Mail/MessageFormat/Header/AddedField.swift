@@ -13,28 +13,25 @@ package struct AddedField: Sendable, Equatable {
 
     /// - Parameter value: is folded at each LF. Blank lines are left out.
     package init(_ name: StaticString, _ value: String) {
-        octets = value.withOctets { value in
+        var octets: [UInt8] = []
+        value.withOctets { value in
             // At worst, LF and an octet become CRLF, a space and that octet. ": " and the last CRLF add 4.
-            [UInt8](atMost: name.utf8CodeUnitCount + 2 * value.count + 4) { room in
-                var count = 0
-                func put(_ text: StaticString) {
-                    count = text.withUTF8Buffer { room[count...].initialize(fromContentsOf: $0) }
-                }
-                put(name)
-                put(": ")
-                var column = count
+            octets.append(atMost: name.utf8CodeUnitCount + 2 * value.count + 4) { writer in
+                writer.put(name)
+                writer.put(": ")
+                var column = writer.count
                 for octet in value {
                     if octet == 0x0A {
                         column = 0
                     } else if column == 0 ? !octet.isBlank : column < Self.lineOctetsLongest {
-                        if column == 0 { put("\r\n ") }
-                        room[count] = octet >= 0x20 && octet < 0x7F ? octet : 0x3F
-                        (count, column) = (count + 1, max(column, 1) + 1)
+                        if column == 0 { writer.put("\r\n ") }
+                        writer.put(octet >= 0x20 && octet < 0x7F ? octet : 0x3F)
+                        column = max(column, 1) + 1
                     }
                 }
-                put("\r\n")
-                return count
+                writer.put("\r\n")
             }
         }
+        self.octets = octets
     }
 }

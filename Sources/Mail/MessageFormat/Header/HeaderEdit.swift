@@ -78,13 +78,20 @@ package struct HeaderEdit: Sendable {
     /// Where the fields of `scan` lie.
     var firstPiece: [UInt8] { pieces.first ?? [] }
 
+    /// Whether the name of a field begins with X.
+    package var hasExtensionField: Bool {
+        scan.fields.contains { pieces[0][Int($0.start)].loweredASCII == 0x78 }
+    }
+
     /// The value of each field of that name, unfolded and trimmed.
     package func values(of name: String) -> [[UInt8]] {
-        guard let first = pieces.first else { return [] }
         let length = name.utf8.count
-        return scan.fields
-            .filter { $0.nameOctets.count == length && first[$0.nameOctets].equalsIgnoringCase(name.utf8) }
-            .map { unfolded(first[$0.valueOctets]) }
+        var values: [[UInt8]] = []
+        for field in scan.fields where field.nameOctets.count == length {
+            guard name.withOctets({ pieces[0][field.nameOctets].equalsIgnoringCase($0) }) else { continue }
+            values.append(unfolded(pieces[0][field.valueOctets]))
+        }
+        return values
     }
 
     /// The domains of the author's addresses; nil unless there is exactly one From that reads one way alone.
@@ -109,8 +116,9 @@ package struct HeaderEdit: Sendable {
 
     /// The content with `top` (trace header and what submission adds) before everything, in pieces.
     package func content(prepending top: [UInt8]) -> [[UInt8]] {
-        var result = [top]
+        var result: [[UInt8]] = []
         result.reserveCapacity(pieces.count + 1)
+        result.append(top)
         if needsRewriting {
             result.append(rewrittenFirst())
             result.append(contentsOf: pieces.dropFirst())

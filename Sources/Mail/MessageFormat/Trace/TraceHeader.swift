@@ -49,82 +49,77 @@ package struct TraceHeader: Sendable {
     }
 
     package func append(to octets: inout [UInt8]) {
-        let start = octets.count
-        octets.reserveCapacity(start + Self.octetLimit)
-        appendFrom(to: &octets)
-        appendBy(to: &octets)
-        if let tls {
-            octets.append("\r\n\t(")
-            octets.append(foreign: tls.version, limit: Self.cipherOctets)
-            octets.append(0x20)
-            octets.append(foreign: tls.cipher, limit: Self.cipherOctets)
-            octets.append(0x29)
+        // A wrong clock can make the date longer than `tailOctets` assumes.
+        octets.append(atMost: Self.octetLimit + Timestamp.textOctetsMost) { writer in
+            putFrom(to: &writer)
+            putBy(to: &writer)
+            if let tls {
+                writer.put("\r\n\t(")
+                writer.put(foreign: tls.version, limit: Self.cipherOctets)
+                writer.put(0x20)
+                writer.put(foreign: tls.cipher, limit: Self.cipherOctets)
+                writer.put(0x29)
+            }
+            putRecipient(room: Self.octetLimit - writer.count - Self.tailOctets, to: &writer)
+            writer.put(";\r\n\t")
+            writer.put(mailDate: CivilTime(at))
+            writer.put("\r\n")
         }
-        appendRecipient(room: Self.octetLimit - (octets.count - start) - Self.tailOctets, to: &octets)
-        octets.append(";\r\n\t")
-        at.appendMailDate(to: &octets)
-        octets.append("\r\n")
     }
 
-    private func appendFrom(to octets: inout [UInt8]) {
-        octets.append("Received: from ")
-        octets.append(foreign: hello ?? "unknown", limit: Self.nameOctets)
-        octets.append(" (")
+    private func putFrom(to writer: inout OctetWriter) {
+        writer.put("Received: from ")
+        writer.put(foreign: hello ?? "unknown", limit: Self.nameOctets)
+        writer.put(" (")
         if let clientName {
-            octets.append(foreign: clientName, limit: Self.nameOctets)
-            octets.append(0x20)
+            writer.put(foreign: clientName, limit: Self.nameOctets)
+            writer.put(0x20)
         }
-        guard client != .v4(0) else { return octets.append("address unknown)") }
-        octets.append(client.isV4 ? "[" : "[IPv6:")  // RFC 5321 §4.1.3
-        client.append(to: &octets)
-        octets.append("])")
+        guard client != .v4(0) else { return writer.put("address unknown)") }
+        writer.put(client.isV4 ? "[" : "[IPv6:")  // RFC 5321 §4.1.3
+        writer.put(client)
+        writer.put("])")
     }
 
-    private func appendBy(to octets: inout [UInt8]) {
-        octets.append("\r\n\tby ")
-        octets.append(foreign: host, limit: Self.hostOctets)
-        octets.append(" with ")
-        octets.append(transport.text)
-        octets.append(" id ")
-        octets.append(id)
+    private func putBy(to writer: inout OctetWriter) {
+        writer.put("\r\n\tby ")
+        writer.put(foreign: host, limit: Self.hostOctets)
+        writer.put(" with ")
+        writer.put(transport.text)
+        writer.put(" id ")
+        writer.put(id)
     }
 
-    /// Only an address of plain printable ASCII that fits: the others are in the record of the message
-    /// anyway.
-    private func appendRecipient(room: Int, to octets: inout [UInt8]) {
+    /// Only an address of printable ASCII that fits. The history of the message has the others.
+    private func putRecipient(room: Int, to writer: inout OctetWriter) {
         guard let recipient else { return }
-        let local = recipient.localPart.utf8
-        let domain = recipient.domain.name.utf8
-        func isPlain(_ octet: UInt8) -> Bool {
-            octet > 0x20 && octet < 0x7F && octet != 0x3C && octet != 0x3E
+        let (local, domain) = (recipient.localPart, recipient.domain.name)
+        func isPlain(_ text: String) -> Bool {
+            text.withOctets { $0.allSatisfy { $0 > 0x20 && $0 < 0x7F && $0 != 0x3C && $0 != 0x3E } }
         }
-        guard local.count + domain.count < room, local.allSatisfy(isPlain), domain.allSatisfy(isPlain) else {
-            return
-        }
-        octets.append("\r\n\tfor <")
-        octets.append(contentsOf: local)
+        guard local.utf8.count + domain.utf8.count < room, isPlain(local), isPlain(domain) else { return }
+        writer.put("\r\n\tfor <")
+        writer.put(text: local)
         if !domain.isEmpty {
-            octets.append(0x40)
-            octets.append(contentsOf: domain)
+            writer.put(0x40)
+            writer.put(text: domain)
         }
-        octets.append(0x3E)
+        writer.put(0x3E)
+    }
+}
+
+extension OctetWriter {
+    /// The letters of domain names and address literals stay, everything else becomes `?`.
+    fileprivate mutating func put(foreign text: String, limit: Int) {
+        text.withOctets { octets in
+            if octets.isEmpty { put(0x3F) }
+            for octet in octets.prefix(limit) { put(octet.isNameLetter ? octet : 0x3F) }
+        }
     }
 }
 
 extension [UInt8] {
-    /// The letters of domain names and address literals stay, everything else becomes `?`.
-    fileprivate mutating func append(foreign text: String, limit: Int) {
-        var text = text
-        text.withUTF8 { utf8 in
-            guard !utf8.isEmpty else { return append(0x3F) }
-            let kept = UnsafeBufferPointer(rebasing: utf8.prefix(limit))
-            // Nearly all names are clean, and one append costs less than one for each letter.
-            guard !kept.allSatisfy(\.isNameLetter) else { return append(contentsOf: kept) }
-            for octet in kept { append(octet.isNameLetter ? octet : 0x3F) }
-        }
-    }
-
-    mutating func append(_ id: QueueID) { append(contentsOf: id.text) }
+    mutating func append(_ id: QueueID) { append(atMost: QueueID.textOctets) { $0.put(id) } }
 }
 
 extension UInt8 {

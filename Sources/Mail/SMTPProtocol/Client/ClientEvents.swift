@@ -62,7 +62,7 @@ package enum ClientAction: Sendable, Equatable {
     /// The session stands: `capabilities` and `tls` are final.
     case ready
     /// There will be no session.
-    case failed(DialError)
+    indirect case failed(DialError)
     /// Give the next pieces by `.content`, when what was sent has mostly left.
     case needContent
     case finished(TransactionOutcome)

@@ -10,7 +10,7 @@ struct DataEncoder: Sendable {
     /// The piece itself wherever nothing in it has to change, which is nearly always.
     mutating func encode(_ piece: [UInt8]) -> [UInt8] {
         guard let last = piece.last else { return piece }
-        let isFit = piece.withUnsafeBytes { Self.isClean($0, after: previous) }
+        let isFit = piece.withUnsafeBytes { LineEnds.areClean($0, after: previous) }
         let encoded = isFit ? piece : mended(piece)
         previous = last
         return encoded
@@ -29,48 +29,17 @@ struct DataEncoder: Sendable {
     private static let finalDotAfterCR: [UInt8] = [0x0A, 0x2E, 0x0D, 0x0A]
     private static let finalDotAfterText: [UInt8] = [0x0D, 0x0A, 0x2E, 0x0D, 0x0A]
 
-    /// Every LF follows a CR, every CR precedes an LF, and no dot follows an LF.
-    ///
-    /// Thirty-two octets at a step, each compared with the one before it; faults are gathered, because asking
-    /// costs more than comparing.
-    private static func isClean(_ octets: UnsafeRawBufferPointer, after previous: UInt8) -> Bool {
-        let first = octets[0]
-        if (first == 0x0A) != (previous == 0x0D) || (first == 0x2E && previous == 0x0A) { return false }
-        typealias Block = SIMD32<UInt8>
-        let lineFeed = Block(repeating: 0x0A)
-        let carriageReturn = Block(repeating: 0x0D)
-        let dot = Block(repeating: 0x2E)
-        var faults = SIMDMask<SIMD32<Int8>>(repeating: false)
-        var index = 1
-        while index + 32 <= octets.count {
-            let here = octets.loadUnaligned(fromByteOffset: index, as: Block.self)
-            let before = octets.loadUnaligned(fromByteOffset: index - 1, as: Block.self)
-            let broken = (here .== lineFeed) .^ (before .== carriageReturn)
-            let dotted = (here .== dot) .& (before .== lineFeed)
-            faults .|= broken .| dotted
-            index += 32
-        }
-        if any(faults) { return false }
-        while index < octets.count {
-            let here = octets[index]
-            let before = octets[index - 1]
-            if (here == 0x0A) != (before == 0x0D) || (here == 0x2E && before == 0x0A) { return false }
-            index += 1
-        }
-        return true
-    }
-
     private func mended(_ piece: [UInt8]) -> [UInt8] {
         var encoded: [UInt8] = []
         encoded.reserveCapacity(piece.count + piece.count / 32 + 16)
         var before = previous
-        // Most of a piece is clean, also if some lines begin with a dot. `isClean` is fastest for 1 + 32 n octets.
+        // Most of a piece is clean, also if some lines begin with a dot. `areClean` is fastest for 1 + 16 n octets.
         let blockOctets = 257
         piece.withUnsafeBytes { octets in
             for start in stride(from: 0, to: octets.count, by: blockOctets) {
                 let block = UnsafeRawBufferPointer(
                     rebasing: octets[start..<min(start + blockOctets, octets.count)])
-                if Self.isClean(block, after: before) {
+                if LineEnds.areClean(block, after: before) {
                     encoded.append(contentsOf: block.assumingMemoryBound(to: UInt8.self))
                     before = block[block.count - 1]
                     continue

@@ -176,10 +176,13 @@ package protocol ContentSource: AnyObject, Sendable {
     func rewind()
     /// Is asked right before the end of the message is written. If it is false, the connection is reset instead.
     var mayFinish: Bool { get }
+    /// All pieces, if they are in memory. The caller can use them instead of calling `next`.
+    var whole: [[UInt8]]? { get }
 }
 
 extension ContentSource {
     package var mayFinish: Bool { true }
+    package var whole: [[UInt8]]? { nil }
 }
 
 /// How a transaction ended, recipient by recipient.

@@ -89,31 +89,35 @@ struct EnvelopeCommands: Sendable {
     }
 }
 
+extension String {
+    fileprivate var hasControlCharacter: Bool { withOctets { $0.contains { $0 < 0x20 || $0 == 0x7F } } }
+}
+
 extension [UInt8] {
     /// As `appendPathText`. `aki..mori` and `hanako.` are valid only in quotes (RFC 5321 §4.1.2).
     fileprivate mutating func appendLocalPart(_ text: String) -> Bool {
-        let start = count
-        append(contentsOf: text.utf8)
-        var previous: UInt8 = 0x2E
-        var hasStrayDot = false
-        for index in start..<count {
-            let octet = self[index]
-            guard octet >= 0x20, octet != 0x7F else { return false }
-            if octet == 0x2E, previous == 0x2E { hasStrayDot = true }
-            previous = octet
-        }
-        if hasStrayDot || previous == 0x2E, count > start, self[start] != 0x22 {
-            insert(0x22, at: start)
-            append(0x22)
+        guard !text.hasControlCharacter else { return false }
+        text.withOctets { octets in
+            var (previous, hasStrayDot) = (UInt8(0x2E), false)
+            for octet in octets {
+                if octet == 0x2E, previous == 0x2E { hasStrayDot = true }
+                previous = octet
+            }
+            let needsQuotes = (hasStrayDot || previous == 0x2E) && !octets.isEmpty && octets[0] != 0x22
+            append(atMost: octets.count + 2) { writer in
+                if needsQuotes { writer.put(0x22) }
+                writer.put(octets)
+                if needsQuotes { writer.put(0x22) }
+            }
         }
         return true
     }
 
-    /// False where a control character stands in the text: it could end the command and begin another.
+    /// False if the text has a control character, which could end the command and begin another.
     fileprivate mutating func appendPathText(_ text: String) -> Bool {
-        let start = count
-        append(contentsOf: text.utf8)
-        return withUnsafeBufferPointer { all in all[start...].allSatisfy { $0 >= 0x20 && $0 != 0x7F } }
+        guard !text.hasControlCharacter else { return false }
+        append(atMost: text.utf8.count) { $0.put(text: text) }
+        return true
     }
 
     /// xtext (RFC 3461 §4): printable ASCII as it is, but `+` and `=`; everything else as `+` and two digits.

@@ -155,7 +155,10 @@ package struct ReplyParser: Sendable {
     private mutating func keepText(_ words: Slice<UnsafeRawBufferPointer>) {
         let room = limits.textOctets - text.count
         guard room > 0 else { return }
-        text.append(contentsOf: words.prefix(room).lazy.map { $0 >= 0x20 && $0 < 0x7F ? $0 : 0x3F })
+        let kept = words.prefix(room)
+        text.append(atMost: kept.count) { writer in
+            for octet in kept { writer.put(octet >= 0x20 && octet < 0x7F ? octet : 0x3F) }
+        }
     }
 }
 
@@ -164,25 +167,35 @@ extension ReplyParser {
     /// code.
     package var reply: Reply {
         var enhanced: EnhancedStatus?
-        var plain: [UInt8] = []
-        plain.reserveCapacity(text.count)
-        for (number, line) in text.split(separator: 0x0A, omittingEmptySubsequences: false).enumerated() {
-            if number > 0 { plain.append(0x0A) }
-            // RFC 2034 §4: the status stands on every line, and its class is that of the code. Some hosts put it on the
-            // last line alone.
-            let (status, rest) = Self.enhancedStatus(in: line)
-            if let status, UInt16(status.statusClass) == code / 100, status == enhanced ?? status {
-                enhanced = status
-                plain.append(contentsOf: rest)
-            } else {
-                plain.append(contentsOf: line)
+        let plain = text.withUnsafeBufferPointer { text in
+            String(atMost: text.count) { writer in
+                var rest = text[...]
+                while true {
+                    let line = rest.prefix { $0 != 0x0A }
+                    writer.put(UnsafeBufferPointer(rebasing: words(of: line, status: &enhanced)))
+                    guard line.endIndex < rest.endIndex else { return }
+                    writer.put(0x0A)
+                    rest = rest[(line.endIndex + 1)...]
+                }
             }
         }
-        return Reply(code, enhanced, String(decoding: plain, as: UTF8.self))
+        return Reply(code, enhanced, plain)
+    }
+
+    private typealias Line = Slice<UnsafeBufferPointer<UInt8>>
+
+    /// RFC 2034 §4: the status is on every line, and its class is that of the code. Some hosts put it only on the last line.
+    private func words(of line: Line, status enhanced: inout EnhancedStatus?) -> Line {
+        let (status, rest) = Self.enhancedStatus(in: line)
+        guard let status, UInt16(status.statusClass) == code / 100, status == enhanced ?? status else {
+            return line
+        }
+        enhanced = status
+        return rest
     }
 
     /// `class.subject.detail` at the beginning of a line, and what follows the space behind it (RFC 3463 §2).
-    private static func enhancedStatus(in line: ArraySlice<UInt8>) -> (EnhancedStatus?, ArraySlice<UInt8>) {
+    private static func enhancedStatus(in line: Line) -> (EnhancedStatus?, Line) {
         let word = line.prefix { $0 != 0x20 }
         guard (5...9).contains(word.count), let first = word.first, [0x32, 0x34, 0x35].contains(first) else {
             return (nil, line)
@@ -196,7 +209,7 @@ extension ReplyParser {
         return (EnhancedStatus(first - 0x30, subject, detail), line[word.endIndex...].dropFirst())
     }
 
-    private static func number(_ digits: ArraySlice<UInt8>) -> UInt16? {
+    private static func number(_ digits: Line) -> UInt16? {
         guard (1...3).contains(digits.count), digits.allSatisfy({ (0x30...0x39).contains($0) }) else {
             return nil
         }

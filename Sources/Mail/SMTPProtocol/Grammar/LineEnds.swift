@@ -1,4 +1,4 @@
-/// Looks for ends of lines eight octets at a step.
+/// Finds and checks the ends of lines, many octets at a time.
 enum LineEnds {
     private static let ones: UInt64 = 0x0101_0101_0101_0101
     private static let highs: UInt64 = 0x8080_8080_8080_8080
@@ -32,6 +32,50 @@ enum LineEnds {
             index &+= 1
         }
         return end
+    }
+
+    /// Whether every LF follows a CR, every CR but a last one precedes an LF, and no dot follows an LF.
+    static func areClean(_ octets: Octets, after previous: UInt8) -> Bool {
+        var seen: UInt64 = 0
+        return areClean(octets, after: previous, seen: &seen)
+    }
+
+    /// If they are clean and have an octet above 127, `seen` notes that.
+    ///
+    /// The loop uses only comparisons and masks of a concrete type. Other vector operations become plain loops if the
+    /// optimiser takes them for rarely used code.
+    static func areClean(_ octets: Octets, after previous: UInt8, seen: inout UInt64) -> Bool {
+        guard let first = octets.first else { return true }
+        if breaksLine(first, after: previous) { return false }
+        let (lineFeed, carriageReturn) = (Block(repeating: 0x0A), Block(repeating: 0x0D))
+        let (dot, lastASCII) = (Block(repeating: 0x2E), Block(repeating: 0x7F))
+        var (faults, eightBit) = (Mask(repeating: false), Mask(repeating: false))
+        var index = 1
+        while index &+ Block.scalarCount <= octets.count {
+            let here = octets.loadUnaligned(fromByteOffset: index, as: Block.self)
+            let before = octets.loadUnaligned(fromByteOffset: index &- 1, as: Block.self)
+            faults .|= (here .== lineFeed) .^ (before .== carriageReturn)
+            faults .|= (here .== dot) .& (before .== lineFeed)
+            eightBit .|= here .> lastASCII
+            index &+= Block.scalarCount
+        }
+        if hasAny(faults) { return false }
+        var bits = hasAny(eightBit) ? 0x80 : first
+        for index in index..<octets.count {
+            if breaksLine(octets[index], after: octets[index - 1]) { return false }
+            bits |= octets[index]
+        }
+        seen |= UInt64(bits)
+        return true
+    }
+
+    private typealias Block = SIMD16<UInt8>
+    private typealias Mask = SIMDMask<SIMD16<Int8>>
+
+    private static func hasAny(_ mask: Mask) -> Bool { unsafeBitCast(mask, to: UInt128.self) != 0 }
+
+    private static func breaksLine(_ octet: UInt8, after before: UInt8) -> Bool {
+        (octet == 0x0A) != (before == 0x0D) || (octet == 0x2E && before == 0x0A)
     }
 
     /// Whether what was or-ed together holds an octet above 127.

@@ -60,6 +60,9 @@ struct ContentReader: Sendable, Equatable {
     /// Room made for a message of unknown size: most fit, and it is given back within milliseconds.
     private static let roomOctets = 8 * 1024
 
+    /// The body is checked in blocks of so many octets. A block with a doubled dot is read line by line.
+    private static let blockOctets = 1024
+
     init() {}
 
     /// For a new message; `expectedOctets` is what SIZE declared, or 0.
@@ -81,10 +84,15 @@ struct ContentReader: Sendable, Equatable {
         let end = octets.count
         var index = 0
         var run = 0
+        var uncleanEnd = 0
         // Read once: the settings are shared, and each look at them counts a reference.
         let (longestLine, longestHeader) = (settings.limits.textLineOctets, settings.limits.headerOctets)
         while index < end {
             switch position {
+            case .lineStart where index >= uncleanEnd && !isInHeader && !followsBareReturn:
+                let block = octets.part(index..<min(end, index + min(longestLine, Self.blockOctets)))
+                let count = cleanOctets(in: block)
+                if count == 0 { uncleanEnd = index + block.count } else { index += count }
             case .lineStart:
                 if framing != .counted, octets[index] == 0x2E {
                     keep(octets, run..<index, settings, &actions)
@@ -168,6 +176,16 @@ struct ContentReader: Sendable, Equatable {
         }
         keep(octets, run..<end, settings, &actions)
         return (end, false)
+    }
+
+    /// The length of the block's whole lines if they need no change, and otherwise 0.
+    private mutating func cleanOctets(in block: Octets) -> Int {
+        var count = block.lastIndex(of: 0x0A).map { $0 + 1 } ?? 0
+        if count >= 3, block[count - 3] == 0x2E {
+            // This line may be the end of the message.
+            count = block[..<(count - 3)].lastIndex(of: 0x0A).map { $0 + 1 } ?? 0
+        }
+        return count > 0 && LineEnds.areClean(block.part(0..<count), after: 0x0A, seen: &seen) ? count : 0
     }
 
     /// The last chunk is in: closes an open line, hands over what is left.

@@ -164,6 +164,54 @@ struct ContentReaderTests {
         }
     }
 
+    @Test(
+        "a body gives the same result whole and octet by octet",
+        arguments: [ContentReader.Framing.dots, .dotsAndLineFeeds, .counted], [50, 998, 1 << 20])
+    func blocks(framing: ContentReader.Framing, longestLine: Int) {
+        var options = SessionOptions.testing
+        (options.limits.textLineOctets, options.limits.messageOctets) = (longestLine, 1 << 20)
+        let settings = SessionSettings(options)
+        let oddities = ["\r\n.", "\r\n..", ".\r\n", "\n", "\r", "\n.\n", "\r\r\n", "ä", "\r\n.\r\n"]
+        var random = SplitMix(seed: UInt64(longestLine))
+        for _ in 0..<60 {
+            var text = "A: a\r\n\r\n"
+            for _ in 0..<Int.random(in: 0...80, using: &random) {
+                let isOdd = Int.random(in: 0..<30, using: &random) == 0
+                let length = Int.random(
+                    in: 0...(Int.random(in: 0..<90, using: &random) == 0 ? 1_100 : 50), using: &random)
+                text += String(repeating: "x", count: length)
+                text += isOdd ? oddities[Int.random(in: oddities.indices, using: &random)] : "\r\n"
+            }
+            let octets = Array((text + "\r\n.\r\nNOOP ä\r\n").utf8)
+            let whole = Reading(octets, step: octets.count, framing, settings)
+            #expect(whole == Reading(octets, step: 1, framing, settings), "\(text.debugDescription)")
+        }
+    }
+
+    private struct Reading: Equatable {
+        var count = 0
+        var failure: ContentReader.Failure?
+        var followsBareReturn = false
+        /// Nil after a failure.
+        var facts: MessageFacts?
+        var content: [UInt8] = []
+
+        init(_ octets: [UInt8], step: Int, _ framing: ContentReader.Framing, _ settings: SessionSettings) {
+            var (reader, actions) = (ContentReader(framing, expectedOctets: 0), [ServerAction]())
+            var hasEnded = false
+            while count < octets.count, !hasEnded {
+                let part = octets[count..<min(count + step, octets.count)]
+                let result = part.withUnsafeBytes { reader.read($0, settings, into: &actions) }
+                (count, hasEnded) = (count + result.count, result.ended)
+            }
+            if !hasEnded { reader.finish(settings, into: &actions) }
+            (failure, followsBareReturn) = (reader.failure, reader.followsBareReturn)
+            guard failure == nil else { return }
+            facts = reader.facts
+            for case .content(let piece) in actions { content += piece }
+        }
+    }
+
     private static let settings = SessionSettings(.testing)
 
     private func read(
