@@ -5,14 +5,14 @@ import Threads
 ///
 /// Only the writer's thread calls it.
 final class Answerer: Sendable {
-    /// For fewer completions, waking the thread costs the writer as much as it saves.
-    static let completionsLeast = 4
+    /// A step is a completion or a wake-up. For fewer of them, waking the thread costs the writer as much as it saves.
+    static let stepsLeast = 4
 
     private let thread = ThreadExecutor(name: "store-answers")
     private let unfinished = Atomic(0)
 
-    func run(completions count: Int, _ work: @escaping @Sendable () -> Void) {
-        guard count >= Self.completionsLeast || unfinished.load(ordering: .acquiring) > 0 else {
+    func run(steps count: Int, _ work: @escaping @Sendable () -> Void) {
+        guard count >= Self.stepsLeast || unfinished.load(ordering: .acquiring) > 0 else {
             return work()
         }
         unfinished.add(1, ordering: .relaxed)

@@ -30,7 +30,8 @@ struct Completions {
     mutating func deliver() {
         let lanes = exchange(&lanes, with: [])
         guard !lanes.isEmpty else { return }
-        answerer.run(completions: lanes.reduce(0) { $0 + $1.told.count }) {
+        // An event loop needs one wake-up for all its completions.
+        answerer.run(steps: lanes.reduce(0) { $0 + ($1.lane is StoreThreadLane ? $1.told.count : 1) }) {
             for (lane, told) in lanes {
                 lane.run { for each in told { each.completion(each.result) } }
             }

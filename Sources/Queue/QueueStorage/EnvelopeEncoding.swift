@@ -4,7 +4,7 @@ import SMTPProtocol
 
 extension WireWriter {
     static func octets(of envelope: borrowing Envelope, epoch: UInt64) -> [UInt8] {
-        let wire = WireWriter(capacity: 1024)
+        let wire = WireWriter(capacity: 512)
         wire.envelope(envelope, epoch: epoch, withRecipients: true)
         return [UInt8](wire.octets)
     }
@@ -42,7 +42,12 @@ extension WireWriter {
         number(21, epoch)
         if let offered = envelope.offered { nested(22) { handover(offered, hold: envelope.holdSummary) } }
         if let adopted = envelope.adopted { nested(23) { handover(adopted, hold: nil) } }
-        for fingerprint in envelope.fingerprints { fingerprint.octets.withUnsafeBytes { bytes(24, $0) } }
+        for fingerprint in envelope.fingerprints {
+            nested(24) {
+                octet(fingerprint.kind.rawValue)
+                fingerprint.digest.withUnsafeBytes(append)
+            }
+        }
         if envelope.holds.count > 1 {
             for hold in envelope.holds { nested(25) { self.hold(hold) } }
         }

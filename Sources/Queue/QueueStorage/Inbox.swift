@@ -5,55 +5,9 @@ import Threads
 
 /// The writer's input queue.
 final class Inbox: Sendable {
-    struct Commit: Sendable {
-        typealias Payload = (changes: [QueueChange], envelopes: [[UInt8]])
-
-        private(set) var changes: [QueueChange]
-        /// The stored form of each accepted envelope. The caller's thread encodes it, because there is only one writer.
-        private(set) var envelopes: [[UInt8]] = []
-        var rewrites: [Rewrite] = []
-        var lane: any Lane
-        var completion: StoreCompletion
-        /// Until then it may wait for other commits. Nil if it may not.
-        var dueAt: ContinuousClock.Instant?
-        fileprivate var allowance: RemovalAllowance?
-
-        init(changes: [QueueChange], epoch: UInt64, lane: any Lane, completion: @escaping StoreCompletion) {
-            (self.changes, self.lane, self.completion) = (changes, lane, completion)
-            if case .accept(let message) = changes.first, message.patience > .zero {
-                dueAt = .now + message.patience
-                if message.slack > .zero { allowance = RemovalAllowance(message) }
-            } else {
-                dueAt = nil
-            }
-            for case .accept(let message) in changes {
-                envelopes.append(WireWriter.octets(of: message.envelope, epoch: epoch))
-            }
-        }
-
-        mutating func takePayload() -> Payload {
-            (exchange(&changes, with: []), exchange(&envelopes, with: []))
-        }
-
-        /// The finished message, if the commit records nothing else.
-        var removed: QueueID? {
-            var removed: QueueID?
-            for change in changes {
-                switch change {
-                case .remove(let id, _, _): removed = id
-                case .ledger, .note, .copyRecord: break
-                case .accept, .progress, .amend, .copyContent, .removeCopyContent: return nil
-                }
-            }
-            return removed
-        }
-
-        func accepts(_ id: QueueID) -> Bool {
-            changes.contains {
-                if case .accept(let message) = $0 { message.envelope.id == id } else { false }
-            }
-        }
-    }
+    /// Its times are durations since this instant, because an `Instant` is slow to copy.
+    private static let start = ContinuousClock.now
+    static var now: Duration { start.duration(to: .now) }
 
     struct Chunk: Sendable {
         var id: QueueID
@@ -73,9 +27,9 @@ final class Inbox: Sendable {
         var hasRoom: Bool { chunks.isEmpty && drops.isEmpty && commits.count < BatchTarget.commitsMost }
 
         /// When the first commit's patience ends. Nil if something cannot wait, or the batch is large enough.
-        var dueAt: ContinuousClock.Instant? {
+        var dueAt: Duration? {
             guard hasRoom else { return nil }
-            var first: ContinuousClock.Instant?
+            var first: Duration?
             for index in commits.indices {
                 guard let end = commits[index].dueAt else { return nil }
                 first = min(first ?? end, end)
@@ -91,9 +45,9 @@ final class Inbox: Sendable {
         var commitsWanted = 0
         var isClosing = false
         /// Set while the writer sleeps although commits wait, because all of them are patient.
-        var lingerEnd: ContinuousClock.Instant?
+        var lingerEnd: Duration?
         /// When the patience of the latest patient message ends.
-        var messageDueAt: ContinuousClock.Instant?
+        var messageDueAt: Duration?
         /// Set if that message has slack.
         var allowance: RemovalAllowance?
 
@@ -108,7 +62,7 @@ final class Inbox: Sendable {
         mutating func beginLinger() -> Duration? {
             lingerEnd = nil
             guard !isClosing, let end = waiting.dueAt else { return nil }
-            let rest = end - .now
+            let rest = end - Inbox.now
             guard rest > .zero else { return nil }
             (lingerEnd, isWriterAsleep) = (end, true)
             return rest
@@ -123,13 +77,13 @@ final class Inbox: Sendable {
 
     /// While patient messages arrive, a removal waits too. Otherwise each delivery would end their wait.
     func put(_ commit: Commit) -> Bool {
-        let removed = commit.removed
-        let now: ContinuousClock.Instant? = removed == nil ? nil : .now
+        let (dueAt, allowance, removed) = (commit.dueAt, commit.allowance, commit.removed)
+        let now = removed == nil ? nil : Self.now
         return change { state in
             let index = state.waiting.commits.count
             state.waiting.commits.append(commit)
-            if let end = commit.dueAt {
-                (state.messageDueAt, state.allowance) = (end, commit.allowance)
+            if let dueAt {
+                (state.messageDueAt, state.allowance) = (dueAt, allowance)
             } else if let removed, let now, let end = state.messageDueAt {
                 let patience = max(removalPatience, state.allowance?.patience(for: removed) ?? .zero)
                 state.waiting.commits[index].dueAt = min(now, end) + patience
@@ -140,6 +94,7 @@ final class Inbox: Sendable {
     /// False once the store is closing: nothing was taken.
     func put(_ add: (inout Waiting) -> Void) -> Bool { change { add(&$0.waiting) } }
 
+    @inline(__always)
     private func change(_ add: (inout State) -> Void) -> Bool {
         let (taken, wake) = state.withLock { state -> (Bool, Bool) in
             guard !state.isClosing else { return (false, false) }
@@ -228,19 +183,4 @@ final class Inbox: Sendable {
             return false
         }
     }
-}
-
-/// How long a removal may wait while the cores have other work.
-private struct RemovalAllowance {
-    /// A connection waits for its removals. So if delivery is further behind intake than this, they get no extra time.
-    static let lagLongest = Duration.seconds(1)
-
-    private let patience: Duration
-    private let oldest: Timestamp
-
-    init(_ latest: NewMessage) {
-        (patience, oldest) = (latest.slack, latest.envelope.id.time - Self.lagLongest)
-    }
-
-    func patience(for id: QueueID) -> Duration { id.time < oldest ? .zero : patience }
 }

@@ -55,7 +55,7 @@ final class WireWriter {
 
     /// An octets field, written even when empty.
     func bytes(_ field: Int, _ value: UnsafeRawBufferPointer) {
-        reserve(20 + value.count)
+        reserve(20)
         varint(UInt64(field) << 3 | 2)
         varint(UInt64(value.count))
         append(value)
@@ -85,8 +85,9 @@ final class WireWriter {
         count += length
     }
 
-    private func append(_ value: UnsafeRawBufferPointer) {
+    func append(_ value: UnsafeRawBufferPointer) {
         guard let source = value.baseAddress else { return }
+        reserve(value.count)
         (base + count).update(from: source.assumingMemoryBound(to: UInt8.self), count: value.count)
         count += value.count
     }

@@ -135,9 +135,12 @@ final class Writer: @unchecked Sendable {
         var octets = 0
         var next = first
         while next < waiting.commits.count, octets < options.batchOctets {
-            let changes = waiting.commits[next].changes
-            if let id = Self.arrival(changes) { arrivals.append((id, next)) } else { order.append(next) }
-            for change in changes { octets += Self.octets(of: change) }
+            if let id = waiting.commits[next].arrival {
+                arrivals.append((id, next))
+            } else {
+                order.append(next)
+            }
+            octets += waiting.commits[next].octets
             next += 1
         }
         arrivals.sort { $0.id < $1.id }
@@ -145,36 +148,9 @@ final class Writer: @unchecked Sendable {
         return next
     }
 
-    /// About what a change adds to a batch.
-    private static func octets(of change: QueueChange) -> Int {
-        switch change {
-        case .accept(let message):
-            message.content.reduce(256 + 128 * message.envelope.recipients.count) { $0 + $1.count }
-        case .progress(_, let list): 128 * list.count
-        case .amend, .remove: 256
-        case .ledger(let line): line.line.count
-        case .note(_, let value), .copyRecord(_, let value): 64 + (value?.count ?? 0)
-        case .copyContent(_, _, let pieces, let packed): pieces.reduce(64 + packed.count) { $0 + $1.count }
-        case .removeCopyContent: 64
-        }
-    }
-
-    /// The id of a message that comes with its history and nothing else: no order to others matters to it.
-    private static func arrival(_ changes: [QueueChange]) -> QueueID? {
-        var id: QueueID?
-        for change in changes {
-            switch change {
-            case .accept(let message) where id == nil: id = message.envelope.id
-            case .ledger, .copyRecord: break
-            case .accept, .progress, .amend, .remove, .note, .copyContent, .removeCopyContent: return nil
-            }
-        }
-        return id
-    }
-
     /// Adds one commit to the batch, or refuses it; returns by how much the queue grows.
     private func fill(from index: Int, _ database: Database) -> Int {
-        if let refusal = refusal(of: waiting.commits[index].changes, database) {
+        if let refusal = refusal(ofCommit: index, database) {
             completions.add(waiting.commits[index].lane, waiting.commits[index].completion, .failure(refusal))
             _ = waiting.commits[index].takePayload()
             waiting.commits[index].completion = Self.told
@@ -225,11 +201,12 @@ final class Writer: @unchecked Sendable {
         return growth
     }
 
-    /// Why a commit is not written, where the store as such can write.
-    private func refusal(of changes: [QueueChange], _ database: Database) -> StoreError? {
-        if !space.mayTakeMail, isIntake(changes) { return .full }
+    /// Why a commit is refused although the store can write.
+    private func refusal(ofCommit index: Int, _ database: Database) -> StoreError? {
+        if !space.mayTakeMail, waiting.commits[index].isIntake { return .full }
         guard mayLackChunks else { return nil }
-        for case .accept(let message) in changes where !hasChunks(of: message, database) {
+        for case .accept(let message) in waiting.commits[index].changes
+        where !hasChunks(of: message, database) {
             return .sick(detail: "the first parts of \(message.envelope.id) were lost when the disk failed")
         }
         return nil
@@ -244,20 +221,6 @@ final class Writer: @unchecked Sendable {
                 return try database.get(.content, Key.numbered(envelope.id, number)) { _ in true } ?? false
             } catch { return false }
         }
-    }
-
-    /// New mail, and nothing else: a bounce comes together with the progress that causes it, and has its space
-    /// set aside.
-    private func isIntake(_ changes: [QueueChange]) -> Bool {
-        var accepts = false
-        for change in changes {
-            switch change {
-            case .accept: accepts = true
-            case .progress, .amend, .remove: return false
-            case .ledger, .note, .copyRecord, .copyContent, .removeCopyContent: break
-            }
-        }
-        return accepts
     }
 
     private func finish(_ places: [Int], accepted: Int, _ database: Database) {

@@ -10,12 +10,12 @@ struct AnswererTests {
     func order() {
         let (answerer, gate) = (Answerer(), Semaphore())
         let answered = Mutex<[Int]>([])
-        answerer.run(completions: Answerer.completionsLeast - 1) { answered.withLock { $0.append(1) } }
-        answerer.run(completions: Answerer.completionsLeast) {
+        answerer.run(steps: Answerer.stepsLeast - 1) { answered.withLock { $0.append(1) } }
+        answerer.run(steps: Answerer.stepsLeast) {
             gate.wait()
             answered.withLock { $0.append(2) }
         }
-        answerer.run(completions: 1) { answered.withLock { $0.append(3) } }
+        answerer.run(steps: 1) { answered.withLock { $0.append(3) } }
         #expect(answered.withLock { $0 } == [1])
         gate.signal()
         answerer.close()

@@ -59,7 +59,7 @@ struct InboxTests {
         var waiting = Inbox.Waiting()
         inbox.take(into: &waiting, patience: .zero)
         #expect((waiting.dueAt != nil) == isAfterMessage)
-        #expect(waiting.dueAt ?? .now <= .now + Self.hour)
+        #expect(waiting.dueAt ?? Inbox.now <= Inbox.now + Self.hour)
     }
 
     @Test(
@@ -77,7 +77,7 @@ struct InboxTests {
         var waiting = Inbox.Waiting()
         inbox.take(into: &waiting, patience: .zero)
         let dueAt = try #require(waiting.dueAt)
-        #expect((dueAt > .now + Self.hour) == waits)
+        #expect((dueAt > Inbox.now + Self.hour) == waits)
     }
 
     @Test("a full batch does not wait")

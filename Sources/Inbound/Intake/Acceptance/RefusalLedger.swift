@@ -34,13 +34,9 @@ final class RefusalLedger: Sendable {
         }
     }
 
-    /// Runs completions on the store's thread: the session's lane may have stopped by then.
-    private final class InlineLane: Lane {
-        func run(_ job: @escaping @Sendable () -> Void) { job() }
-    }
-
     private let store: any QueueStore
-    private let lane = InlineLane()
+    /// The session's lane may have stopped before the commit ends.
+    private let lane = StoreThreadLane()
     private let state = Mutex(State())
 
     init(_ store: any QueueStore) { self.store = store }

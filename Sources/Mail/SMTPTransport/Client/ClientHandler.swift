@@ -37,7 +37,7 @@ final class ClientHandler: ConnectionHandler, @unchecked Sendable {
     private var opening: Opening?
     private var actions: [ClientAction] = []
     private var output: [UInt8] = []
-    private var step: CheckedContinuation<ClientStep, Never>?
+    private var step: UnsafeContinuation<ClientStep, Never>?
     /// A step that was reached while the caller was reading its content.
     private var stepReady: ClientStep?
     /// The current message, whether the host has sent anything since it began, and whether its end is written.
@@ -94,7 +94,7 @@ final class ClientHandler: ConnectionHandler, @unchecked Sendable {
     /// Feeds an event and answers with the next step, once.
     func exchange(
         _ event: ClientEvent, of content: any ContentSource,
-        _ continuation: CheckedContinuation<ClientStep, Never>
+        _ continuation: UnsafeContinuation<ClientStep, Never>
     ) {
         precondition(step == nil, "one transaction at a time")
         if current == nil { current = (content, false, false) }
@@ -207,8 +207,9 @@ final class ClientHandler: ConnectionHandler, @unchecked Sendable {
             current?.isEnded = true
             guard current?.content.mayFinish == true else { return abort() }
         }
-        for action in batch {
-            switch action {
+        for index in batch.indices {
+            // Swapped for a case without references, to avoid a copy.
+            switch Swift.exchange(&batch[index], with: .needContent) {
             case .send(let octets): output.append(contentsOf: octets)
             case .startTLS: startTLS()
             case .authenticate(let challenge): authenticate(challenge)

@@ -26,7 +26,11 @@ package final class SMTPClientConnection: ClientConnection {
     package func send(
         _ transaction: OutboundTransaction, content: any ContentSource
     ) async -> TransactionOutcome {
-        guard let first = await read(content) else {
+        var first = content.whole.flatMap {
+            Self.size(of: $0) < readAheadOctets ? (pieces: $0, isLast: true) : nil
+        }
+        if first == nil { first = await read(content) }
+        guard let first else {
             let lost = TransactionOutcome.RecipientOutcome.lost(
                 detail: "our own content could not be read", afterDot: false)
             return TransactionOutcome(
@@ -63,11 +67,11 @@ package final class SMTPClientConnection: ClientConnection {
         do {
             var pieces = try await content.next()
             if pieces.isEmpty { return (pieces, true) }
-            var count = pieces.reduce(0) { $0 + $1.count }
+            var count = Self.size(of: pieces)
             while count < readAheadOctets {
                 let more = try await content.next()
                 if more.isEmpty { return (pieces, true) }
-                count += more.reduce(0) { $0 + $1.count }
+                count += Self.size(of: more)
                 pieces.append(contentsOf: more)
             }
             return (pieces, false)
@@ -76,9 +80,13 @@ package final class SMTPClientConnection: ClientConnection {
         }
     }
 
+    private static func size(of pieces: [[UInt8]]) -> Int { pieces.reduce(0) { $0 + $1.count } }
+
     private func exchange(_ event: ClientEvent, of content: any ContentSource) async -> ClientStep {
-        await withCheckedContinuation { continuation in
-            onLoop { $0.exchange(event, of: content, continuation) }
+        await withUnsafeContinuation { continuation in
+            // Not `onLoop`, whose closure would need an allocation for each message.
+            guard !handler.lane.isCurrent else { return handler.exchange(event, of: content, continuation) }
+            handler.lane.runLater { [handler] in handler.exchange(event, of: content, continuation) }
         }
     }
 

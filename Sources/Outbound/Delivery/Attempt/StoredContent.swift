@@ -57,6 +57,8 @@ final class FreshContent: ContentSource {
 
     init(_ pieces: [[UInt8]]) { self.pieces = pieces }
 
+    var whole: [[UInt8]]? { pieces }
+
     func next() async throws -> [[UInt8]] {
         isGiven.exchange(true, ordering: .relaxed) ? [] : pieces
     }
@@ -79,6 +81,7 @@ final class GuardedContent: ContentSource {
     }
 
     var mayFinish: Bool { hasRight(id, source) }
+    var whole: [[UInt8]]? { content.whole }
 
     func next() async throws -> [[UInt8]] { try await content.next() }
 

@@ -15,7 +15,7 @@ extension Dispatcher {
         if results.count == 1, results[0].kind == .delivered,
             !envelope.recipients[results[0].index].needsSuccessReport(after: results[0])
         {
-            recordDelivery(work, envelope, results[0], place, worker: session.worker)
+            recordDelivery(work, envelope, results[0], place, worker: session.worker, on: session.lane)
             return
         }
         let now = seams.clock.now
@@ -68,18 +68,19 @@ extension Dispatcher {
 
     /// The fast path: one recipient was delivered, and no report is needed.
     private func recordDelivery(
-        _ work: Work, _ envelope: Envelope, _ result: RecipientResult, _ place: AttemptPlace, worker: Int
+        _ work: Work, _ envelope: Envelope, _ result: RecipientResult, _ place: consuming AttemptPlace,
+        worker: Int, on lane: (any Lane)?
     ) {
         let moment = seams.clock.now
         let now = seams.clock.wallTime
-        var place = place
-        let isOnly = change { state, effects in
-            place.pool = state.outgoingPool(of: work.slot)
+        let (isOnly, pool, inFlightCount) = change { state, effects in
+            let pool = state.outgoingPool(of: work.slot)
             state.recordingBegan(worker)
             state.answered(worker, now: moment, &effects)
             state.noteArchiveCopy(result, of: envelope)
-            return state.scheduler.isOnly(work.slot)
+            return (state.scheduler.isOnly(work.slot), pool, state.scheduler.inFlightCount)
         }
+        place.pool = pool
         let attempts = envelope.recipients[result.index].progress.attempts + 1
         let line = place.event(
             .delivery, envelope, [result.index], result.reply, attempts: attempts, now: now
@@ -102,7 +103,9 @@ extension Dispatcher {
             record.changes = [.progress(envelope.id, [(result.index, progress)]), ledger]
             record.removal = removal
         }
-        commit(record)
+        // With fewer deliveries, the loop is probably asleep. Waking it costs more than the store's thread saves.
+        let inFlightLeast = 4
+        commit(record, on: inFlightCount >= inFlightLeast ? lane : nil)
     }
 
     /// - Parameters:
@@ -258,8 +261,8 @@ extension Dispatcher {
 
     // MARK: The store
 
-    func commit(_ record: Record) {
-        seams.store.commit(record.changes, lane: lane) { [self] result in
+    func commit(_ record: Record, on lane: (any Lane)? = nil) {
+        seams.store.commit(record.changes, lane: lane ?? self.lane) { [self] result in
             switch result {
             case .success: recorded(record)
             case .failure(.full) where record.withoutReport != nil:

@@ -17,6 +17,8 @@ struct SiteSession {
     /// Nil unless the connection uses an address of a pool.
     let poolAddress: IPAddress?
     let executor: (any TaskExecutor)?
+    /// The executor, if it is an event loop. Under load, the records of deliveries are completed there.
+    let lane: (any Lane)?
     /// Set if the `Pacer` counts the connection.
     let paceKey: PaceKey?
     var dialCount = 0
@@ -70,9 +72,10 @@ extension Dispatcher {
                 site.destination, from: site.source, settings: state.settings, using: &state.random)
             return (site.destination, plan, site.source, state.workers[worker].paceKey)
         }
+        let executor = executorIndex.map { executors[$0] }
         var session = SiteSession(
             worker: worker, destination: destination, plan: plan, poolAddress: source.address,
-            executor: executorIndex.map { executors[$0] }, paceKey: paceKey)
+            executor: executor, lane: executor as? any Lane, paceKey: paceKey)
         var quitAt: Timestamp?
         // Only after QUIT, because the host counts the connection until then.
         defer {
@@ -155,7 +158,7 @@ extension Dispatcher {
         case .end: return nil
         case .wait: break
         }
-        return await withCheckedContinuation { continuation in
+        return await withUnsafeContinuation { continuation in
             let next = state.withHandles { state, handles in
                 let next = state.next(for: worker, mayDeliver: mayDeliver, willWait: true, now: now)
                 if case .wait = next { handles[worker].continuation = continuation }

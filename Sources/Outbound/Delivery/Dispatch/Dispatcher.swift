@@ -58,7 +58,7 @@ package final class Dispatcher: MessageFeed {
 
     let seams: DeliverySeams
     let state: LockedDispatchState
-    let lane = DirectLane()
+    let lane = StoreThreadLane()
     /// Gets the records for the `adoptBlame` of the other nodes.
     package let shareBlame = Hook<[UInt8], Void> { _ in }
     /// Whether an erasure still has to change the message. No attempt begins until it has.
@@ -256,9 +256,4 @@ package final class Dispatcher: MessageFeed {
         }
         jobsIn.finish()
     }
-}
-
-/// Runs store callbacks on the store's thread, because they cost less than a thread switch.
-final class DirectLane: Lane {
-    func run(_ job: @escaping @Sendable () -> Void) { job() }
 }

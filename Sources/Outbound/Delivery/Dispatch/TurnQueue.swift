@@ -68,26 +68,34 @@ struct TurnQueue: Sendable, Sequence {
         _modify { if number == 0 { yield &ownerless } else { yield &tenants[number, default: Tenant()] } }
     }
 
+    /// For the steps that each message takes. The subscript allocates memory for each access.
+    private mutating func change<Result>(_ number: UInt16, _ body: (inout Tenant) -> Result) -> Result {
+        number == 0 ? body(&ownerless) : body(&tenants[number, default: Tenant()])
+    }
+
     mutating func append(_ domain: DomainIndex, _ seat: Seat) {
         count += 1
-        self[seat.tenant][seat.rank].append(domain)
-        if !self[seat.tenant].isInRound {
-            self[seat.tenant].isInRound = true
-            round.append(seat.tenant)
+        let wasInRound = change(seat.tenant) { tenant in
+            tenant[seat.rank].append(domain)
+            return exchange(&tenant.isInRound, with: true)
         }
+        if !wasInRound { round.append(seat.tenant) }
         if seat.rank == .urgent { offerEarlyTurn(to: seat.tenant) }
     }
 
     /// The domain that has the next turn.
     mutating func peek() -> DomainIndex? {
-        nextTurn().flatMap { self[$0.tenant][self[$0.tenant].nextRank].first }
+        guard let number = nextTurn()?.tenant else { return nil }
+        return change(number) { $0[$0.nextRank].first }
     }
 
     /// Removes the domain that has the next turn, and counts that turn.
     mutating func popFirst() -> DomainIndex? {
         guard let (number, isEarly) = nextTurn() else { return nil }
-        let domain = self[number][self[number].nextRank].removeFirst()
-        self[number].phase = (self[number].phase + 1) % Self.rankCycle
+        let domain = change(number) { tenant in
+            defer { tenant.phase = (tenant.phase + 1) % Self.rankCycle }
+            return tenant[tenant.nextRank].removeFirst()
+        }
         earlyInRow = isEarly ? earlyInRow + 1 : 0
         if isEarly {
             early.removeFirst()
@@ -142,11 +150,12 @@ struct TurnQueue: Sendable, Sequence {
                 continue
             }
             let number = round[0]
-            if self[number].debt > 0 {
+            let (debt, waiting) = change(number) { ($0.debt, $0.count) }
+            if debt > 0 {
                 self[number].debt -= 1
                 round.append(round.removeFirst())
                 offerEarlyTurn(to: number)
-            } else if self[number].count > 0 {
+            } else if waiting > 0 {
                 return (number, false)
             } else {
                 round.removeFirst()

@@ -6,13 +6,13 @@ struct WorkerHandles: Sendable {
         var dialTask: Task<any ClientConnection, any Error>?
         var connection: (any ClientConnection)?
         /// Set while the worker waits for an entry.
-        var continuation: CheckedContinuation<Work?, Never>?
+        var continuation: UnsafeContinuation<Work?, Never>?
     }
 
     /// An action that is bound to its handle, so that it can run after the lock is released.
     enum Call: Sendable {
         case start(Job)
-        case resume(CheckedContinuation<Work?, Never>, Work?)
+        case resume(UnsafeContinuation<Work?, Never>, Work?)
         case cancel(Task<any ClientConnection, any Error>)
         case abort(any ClientConnection)
     }

@@ -107,6 +107,8 @@ private final class PrefixedContent: ContentSource {
         self.rest = rest
     }
 
+    var whole: [[UInt8]]? { rest.whole.map { [prefix] + $0 } }
+
     func next() async throws -> [[UInt8]] {
         let pieces = try await rest.next()
         return hasBegun.exchange(true, ordering: .relaxed) ? pieces : [prefix] + pieces

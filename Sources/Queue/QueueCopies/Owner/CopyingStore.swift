@@ -257,13 +257,14 @@ package final class CopyingStore: QueueStore {
             state.name(effect.accepted, zone: context.zone ?? "", now: now)
             return state.takeUnwritten()
         }
-        context.store.commit(changes + names, lane: lane) { [self] result in
+        // On the store's thread, so that the copies learn of the changes in the order of their commits.
+        context.store.commit(changes + names, lane: StoreThreadLane()) { [self] result in
             let isStored = result.failure == nil
             let waiter = Countdown(copies: effect.awaited.count) { _ in lane.run { completion(result) } }
             let (unsent, links) = state.withLock { $0.committed(effect, isStored: isStored, waiter) }
             for link in links { wake(link) }
             wake(nil)
-            guard !effect.awaited.isEmpty else { return completion(result) }
+            guard !effect.awaited.isEmpty else { return lane.run { completion(result) } }
             for _ in 0..<unsent { waiter.done(isCopied: false) }
             waiter.written(failure: result.failure)
         }

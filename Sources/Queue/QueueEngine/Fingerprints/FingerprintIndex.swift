@@ -25,29 +25,35 @@ package struct FingerprintIndex: Sendable {
                 sketches[id] = sketch
                 continue
             }
-            switch bearers[fingerprint.word] {
-            case nil: bearers[fingerprint.word] = .one(id)
-            case .one(id): break
-            case .one(let other): bearers[fingerprint.word] = .many([other, id])
-            case .many(var all):
-                bearers[fingerprint.word] = nil  // so that the set is not copied
-                all.insert(id)
-                bearers[fingerprint.word] = .many(all)
-            }
+            Self.insert(id, into: &bearers[fingerprint.word])
         }
     }
 
     package mutating func remove(_ fingerprints: [Fingerprint], of id: QueueID) {
         for fingerprint in fingerprints {
             if fingerprint.kind == .similar { sketches[id] = nil }
-            switch bearers[fingerprint.word] {
-            case .one(id): bearers[fingerprint.word] = nil
-            case nil, .one: break
-            case .many(var all):
-                bearers[fingerprint.word] = nil
-                all.remove(id)
-                if !all.isEmpty { bearers[fingerprint.word] = .many(all) }
-            }
+            Self.remove(id, from: &bearers[fingerprint.word])
+        }
+    }
+
+    /// It takes the set out of `bearers`, so that it is not copied.
+    private static func insert(_ id: QueueID, into bearers: inout Bearers?) {
+        switch bearers.take() {
+        case nil: bearers = .one(id)
+        case .one(let other): bearers = other == id ? .one(id) : .many([other, id])
+        case .many(var all):
+            all.insert(id)
+            bearers = .many(all)
+        }
+    }
+
+    private static func remove(_ id: QueueID, from bearers: inout Bearers?) {
+        switch bearers.take() {
+        case nil: break
+        case .one(let other): if other != id { bearers = .one(other) }
+        case .many(var all):
+            all.remove(id)
+            if !all.isEmpty { bearers = .many(all) }
         }
     }
 

@@ -16,6 +16,8 @@ final class ClientContent: ContentSource {
 
     convenience init(_ text: String) { self.init([[Array(text.utf8)]]) }
 
+    var whole: [[UInt8]]? { batches.count == 1 && failsAfter == nil ? batches[0] : nil }
+
     func next() async throws -> [[UInt8]] {
         try position.withLock { position in
             if position == failsAfter { throw Unreadable() }

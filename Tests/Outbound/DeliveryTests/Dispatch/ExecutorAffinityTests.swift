@@ -19,13 +19,42 @@ struct ExecutorAffinityTests {
 
         static var current: ObjectIdentifier? { DispatchQueue.getSpecific(key: key) }
 
-        func run(_ job: @escaping @Sendable () -> Void) { queue.async(execute: job) }
+        let closureCount = Atomic(0)
+
+        func run(_ job: @escaping @Sendable () -> Void) {
+            closureCount.add(1, ordering: .relaxed)
+            queue.async(execute: job)
+        }
 
         func enqueue(_ job: consuming ExecutorJob) {
             let job = UnownedJob(job)
             let executor = asUnownedTaskExecutor()
             queue.async { job.runSynchronously(on: executor) }
         }
+    }
+
+    @Test(
+        "the record of a delivery is completed on the connection's loop only from four deliveries at a time",
+        arguments: [(1, 0), (3, 0), (5, 2)])
+    func completesOnItsLoop(count: Int, onLoop: Int) async {
+        let (loop, gate) = (Loop(), Gate())
+        let dialer = ScriptedDialer(answering: { transaction, _, _ in
+            await gate.pass()
+            return .allTaken(transaction)
+        })
+        let fixture = DeliveryFixture(dialer: dialer, executors: [loop]) {
+            ($0.limits.connectionsPerSite, $0.unrecordedPerConnection) = (1, 10)
+        }
+        await fixture.run {
+            for number in 1...count { fixture.accept(to: ["user\(number)@single.example"]) }
+            fixture.store.stall()
+            gate.open()
+            while dialer.deliveries.count < count { await Task.yield() }
+            await fixture.untilIdleConnection()
+            fixture.store.proceed()
+            await fixture.idle()
+        }
+        #expect(loop.closureCount.load(ordering: .relaxed) == onLoop)
     }
 
     @Test("a message goes out where it came in, if a connection is idle there, and else wherever one is")
