@@ -21,6 +21,8 @@ def test_the_compiler_reads_the_profile(path, tmp_path):
 @pytest.mark.parametrize("path", PROFILES, ids=lambda path: path.name)
 def test_the_profile_covers_each_job_and_names_no_folder(path):
     profile = gzip.decompress(path.read_bytes())
+    # A mangled name abbreviates the words that it repeats.
+    functions = subprocess.check_output(["swift", "demangle", "--compact"], input=b"\n".join(re.findall(rb"\$s\w+", profile)))
     for name in "IntakeSession", "Dispatcher", "MailFilter", "DKIMSigner", "CopyingStore":
-        assert name.encode() in profile
+        assert f".{name}.".encode() in functions
     assert not re.findall(rb"\.build/[\w+.]+\.o;", profile)
