@@ -29,12 +29,21 @@ def isolate():
         raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
     run("mount", "--make-rprivate", "/")
     run("mount", "-t", "tmpfs", "tmpfs", "/run")
+    keep_one_authority()
+
+
+def keep_one_authority():
+    """Shortens the system's list of certificate authorities in this namespace. A node reads it at each start and reload."""
+    system, short = Path("/etc/ssl/certs/ca-certificates.crt"), Path("/run/ca-certificates.crt")
+    first, end, _ = system.read_text().partition("-----END CERTIFICATE-----\n")
+    short.write_text(first + end)
+    run("mount", "--bind", short, system)
 
 
 def entries_of_healthy_lists():
     """The test entry of each shipped DNS list (RFC 5782 §5)."""
     codes = {"dbltest.com": "127.0.1.2", "test.surbl.org": "127.0.0.64"}
-    for each in yaml.safe_load(Path(os.environ["CHAPPE_SHARE"], "lists.yaml").read_text())["lists"].values():
+    for each in yaml.load(Path(os.environ["CHAPPE_SHARE"], "lists.yaml").read_text(), yaml.CSafeLoader)["lists"].values():
         if "zone" in each:
             name = each.get("test-listed", "test") if each.get("type") == "domains" else "2.0.0.127"
             yield f"{name}.{each['zone']}", {"A": [codes.get(name, "127.0.0.2")]}

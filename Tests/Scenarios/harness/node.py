@@ -38,7 +38,7 @@ def merged(settings, changes):
 
 def parse(text):
     """Keeps each value as text, because PyYAML would read `on` as true."""
-    return yaml.load(text, yaml.BaseLoader)
+    return yaml.load(text, yaml.CBaseLoader)
 
 
 class PlainDumper(yaml.SafeDumper):
