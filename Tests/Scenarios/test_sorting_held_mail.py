@@ -1,10 +1,13 @@
 """The commands of "Sort the held messages" in runbooks/restore-backup.md must never delete the only copy."""
 
+import json
+import shutil
 import textwrap
 
+import pytest
 from harness import HOST, wait_for
 from test_backup import deliver
-from test_copies import await_copies, await_deferral
+from test_copies import await_copies, await_deferral, copies, queue_copied, queued
 from test_restored_state import hold
 from test_runbooks import PAGES
 
@@ -12,16 +15,29 @@ from test_runbooks import PAGES
 def sort(node, others=(), undoes_deletions=False):
     """Returns the ids that the commands have deleted."""
     section = PAGES["restore-backup"].split("## Sort the held messages")[1].split("##")[0]
-    lines = [line for line in section.splitlines() if line.startswith("    ") and (others or "others" not in line)]
-    script = textwrap.dedent("\n".join(lines)).replace("/var/log/chappe/events.jsonl", f"{node.folder}/events")
+    collect, *lines = [line for line in section.splitlines() if line.startswith("    ") and (others or "others" not in line)]
+    script = textwrap.dedent("\n".join(lines))
     if undoes_deletions:
         script = script.replace('or .operation=="delete"', "")
-    (node.folder / "others").mkdir(exist_ok=True)
+    folder = node.folder / "others"
+    shutil.rmtree(folder, ignore_errors=True)
+    folder.mkdir()
     for other in others:
-        (node.folder / "others" / other.name).write_bytes((other.folder / "events").read_bytes())
+        run_in(other, collect.replace("$(hostname)", f"{folder}/{other.name}"))
+    run_in(node, script)
+    return set((node.folder / "duplicates").read_text().split())
+
+
+def run_in(node, script):
+    script = script.replace("/var/log/chappe/events.jsonl", f"{node.folder}/events")
     done = node.shell("bash", "-c", f"cd {node.folder}; PATH=$CHAPPE_BIN:$PATH\n{script}")
     assert "jq:" not in done.stderr, done
-    return set((node.folder / "duplicates").read_text().split())
+
+
+def holds(node):
+    """The owner of each message's first hold, up to its colon."""
+    rows = map(json.loads, node.run("queue", "ls", "--limit", "0", "-o", "jsonl").stdout.splitlines())
+    return {row["id"]: row.get("hold", {}).get("by", "").partition(":")[0] for row in rows}
 
 
 def restore(node, backup):
@@ -56,6 +72,7 @@ def test_only_mail_without_a_waiting_recipient_is_deleted_and_a_new_hold_stays(w
 
     assert sort(node) == {delivered.id, bounced.id}
     assert node.must("queue", "ls", "--state", "held", "-q").split() == [held.id]
+    assert "--held-by restore" not in node.run("status").stdout
     deliver(world, [node], [waiting])
 
 
@@ -86,7 +103,9 @@ def test_a_message_that_has_come_back_by_a_take_over_is_kept(world):
 
     restore(second, backup)
     wait_for(lambda: has(first) and not has(second), "the take-over")
-    restore(second, backup)
+    second.stop()
+    assert "kept 1 dropped message that" in second.must("store", "restore", backup, "--yes")
+    second.start()
     world.settle(nodes)
     assert sort(second, [first]) == {sent.id}
     await_copies(first, [second], 1)
@@ -95,3 +114,41 @@ def test_a_message_that_has_come_back_by_a_take_over_is_kept(world):
     hold(second, sent, "so that the commands look at it")
     assert not sort(second, [first])
     deliver(world, nodes, [sent])
+
+
+def die_and_return(node, nodes):
+    """The others take its mail over."""
+    others = [each for each in nodes if each is not node]
+    wait_for(lambda: sum(map(copies, nodes)) == sum(map(queued, nodes))
+             and not any(each.metric("chappe_messages_without_copy") for each in nodes), "one copy of each message")
+    ids = set(holds(node))
+    node.kill()
+    wait_for(lambda: all(each.sees()[node.name] == "dead" for each in others) and ids <= {*holds(others[0]), *holds(others[1])}, "the take-over")
+    wait_for(lambda: not any(each.metric("chappe_copies_held") > queued(other) for each, other in (others, others[::-1])), "the last copy")
+    node.start()
+    node.world.settle(nodes)
+    wait_for(lambda: not holds(node), "the drop of what was taken over")
+
+
+@pytest.mark.parametrize("deaths", [[0], [1, 2]], ids=["of the restored node", "of the new owners"])
+def test_a_death_before_the_sorting_loses_and_repeats_nothing(world, deaths):
+    first, *others = nodes = world.cluster(3)
+    world.await_etcd(nodes)
+    deleted, *sent = queue_copied(world, first, others)
+    held, waiting = sent[::2], sent[1::2]
+    await_deferral(first, deleted, *sent)
+    backup = back_up(first, "backup")
+    change(first, "delete", deleted)
+    for each in held:
+        hold(first, each, "lawsuit")
+    die_and_return(first, nodes)
+    restore(first, backup)
+    world.settle(nodes)
+    wait_for(lambda: list(holds(first).values()) == ["restore"] * (len(sent) + 1), "the old messages")
+    for index in deaths:
+        die_and_return(nodes[index], nodes)
+
+    for node in nodes:
+        sort(node, [other for other in nodes if other is not node])
+    found = sorted(item for node in nodes for item in holds(node).items())
+    assert found == sorted([(each.id, "operator") for each in held] + [(each.id, "") for each in waiting])

@@ -22,9 +22,6 @@ package enum HoldingCheck: Sendable, CaseIterable {
         case .identity: "identity"
         }
     }
-
-    /// The owners of the holds that an operator releases all at once after a recovery.
-    static let recoveryOwners = Set([takeOver, handover, restore, repair, departure, identity].map(\.owner))
 }
 
 /// The messages whose first hold is that of a `HoldingCheck`.

@@ -194,12 +194,14 @@ extension RelayNode: AdminBackend, HealthSource {
         }
         problems += dispatcher.status.problems
         if !status.queue.isLoaded { problems.append(.init(.degraded, "the queue is still being read")) }
-        if let hold = store.heldSince, status.queue.held > 0 {
+        if let hold = store.heldSince,
+            dispatcher.status.heldForReview.keys.contains(where: { $0.owner == hold.by })
+        {
             problems.append(
                 .init(
                     .degraded, "everything that was queued is held: \(hold.reason)",
                     advice:
-                        "releasing it unchecked can send mail twice. List it with `chappe queue ls --state held`, delete what was "
+                        "releasing it unchecked can send mail twice. List it with `chappe queue ls --held-by \(hold.by)`, delete what was "
                         + "delivered or is queued on another node, and release the rest with "
                         + "`chappe queue release --held-by \(hold.by)` (runbook restore-backup.md)"
                 ).alerting(.heldMail, about: [hold.by]))

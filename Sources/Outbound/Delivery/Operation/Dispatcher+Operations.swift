@@ -356,9 +356,8 @@ extension OperationOrder {
     fileprivate func applies(to envelope: Envelope) -> Bool {
         switch operation {
         case .hold where isByCampaign || hasOwnHold: releasedHold(of: envelope) == nil
-        case .hold where HoldingCheck.recoveryOwners.contains(by): !envelope.waitsForOperator
-        case .hold:
-            envelope.holds.allSatisfy { $0.isByCampaign || HoldingCheck.recoveryOwners.contains($0.by) }
+        case .hold where Envelope.Hold.recoveryOwners.contains(by): !envelope.waitsForOperator
+        case .hold: envelope.holds.allSatisfy { $0.isByCampaign || $0.isByRecovery }
         case .release: releasedHold(of: envelope) != nil
         case .retry: envelope.holds.isEmpty
         case .bounce, .delete: true
@@ -381,6 +380,7 @@ extension OperationOrder {
         event.add("reason", .text(String(reason.prefix(500))))
         event.add("operation", .text(operation.rawValue))
         event.add("via", (operation == .delete ? askingMember : member)?.printable(limit: 255))
+        if operation == .delete { event.add("held_by", envelope.hold?.by) }
         if operation == .delete, askingMember != nil { event.addRecoveryTime() }
         if operation == .delete, by == "cancellation" { envelope.describeCancelled(in: &event) }
         if operation == .release, envelope.holds.count > 1 {

@@ -19,10 +19,14 @@ extension NewerData {
         of present: RocksQueue, in restored: RocksQueue, _ report: inout RestoreReport
     ) throws {
         var (ids, additions, updates) = ([QueueID](), [Transfer](), [Transfer]())
+        var dropped: [Transfer] = []
         let scan = Result<Void, any Error> { try present.scanIDs { ids.append($0) } }
         for id in ids {
             if try restored.envelope(id) == nil {
-                additions.append(Transfer(id: id) { try await restored.changes(adding: id, from: present) })
+                let transfer = Transfer(id: id) { try await restored.changes(adding: id, from: present) }
+                // The transfer reports a damaged envelope.
+                let isDropped = (try? present.envelope(id))?.drop != nil
+                if isDropped { dropped.append(transfer) } else { additions.append(transfer) }
             } else {
                 updates.append(
                     Transfer(id: id) {
@@ -31,9 +35,11 @@ extension NewerData {
                     })
             }
         }
-        let count = try commit(additions, named: "message", in: restored, &report)
-        if count > 0 {
-            report.lines.append("kept \(Wording.count(count, "message")) that the backup does not have")
+        for (transfers, noun) in [(additions, "message"), (dropped, "dropped message")] {
+            let count = try commit(transfers, named: noun, in: restored, &report)
+            if count > 0 {
+                report.lines.append("kept \(Wording.count(count, noun)) that the backup does not have")
+            }
         }
         try commit(updates, named: "newer envelope", in: restored, &report)
         try scan.get()

@@ -20,13 +20,21 @@ extension CopyHolder {
         case void
     }
 
+    /// A message that this node schedules after the commit of `changes`.
+    private struct Taken {
+        let envelope: Envelope
+        let changes: [QueueChange]
+        /// Empty if the delivery must read it from the store.
+        var content: [[UInt8]] = []
+    }
+
     /// Returns how many of the ids are done.
     @discardableResult
     func takeOver(
         _ ids: [QueueID], from owner: NodeID, _ source: Source, _ host: any CopyHost
     ) async throws -> Int {
         try await withTaskExecutorPreference(DiskExecutor.shared) {
-            var (changes, messages, done, octets) = ([QueueChange](), [NewMessage](), [QueueID](), 0)
+            var (changes, taken, done, octets) = ([QueueChange](), [Taken](), [QueueID](), 0)
             var moves: [QueueID: Envelope.Handover] = [:]
             for id in ids where octets < Self.octetsAtOnce {
                 let key = source == .void ? HeldCopy.voidKey(owner, id) : HeldCopy.key(owner, id)
@@ -41,17 +49,13 @@ extension CopyHolder {
                     continue
                 }
                 do {
-                    if let (message, history) = try await message(
+                    if let one = try await take(
                         id, copy, from: owner, mayBeHandedOver: isHandedOver == nil, host)
                     {
-                        moves[id] = message.envelope.adopted
-                        messages.append(message)
-                        octets += message.envelope.sizeOctets
-                        changes +=
-                            [.accept(message)]
-                            + history.map {
-                                .ledger(LedgerLine(id: message.envelope.id, at: context.clock(), line: $0))
-                            }
+                        moves[id] = one.envelope.adopted
+                        taken.append(one)
+                        octets += one.envelope.sizeOctets
+                        changes += one.changes
                     }
                     changes += [copy.place.removal, .copyRecord(key: key, value: source == .term ? [] : nil)]
                 } catch let error as StoreError where error.isDamage {
@@ -61,7 +65,7 @@ extension CopyHolder {
                 }
             }
             try await commit(changes, for: owner, through: own)
-            state.withLock { [done, messages, moves] state in
+            state.withLock { [done, taken, moves] state in
                 for (id, move) in moves { state.pairs[owner]?.tookOver(id, after: move) }
                 for id in done {
                     if source == .void {
@@ -70,12 +74,11 @@ extension CopyHolder {
                         state.pairs[owner]?.copies.places[id] = nil
                     }
                 }
-                state.takenOver += messages.count
+                state.takenOver += taken.count
             }
-            for message in messages {
-                context.events.write(line(message.envelope, from: owner))
-                host.schedule(
-                    message.envelope, content: message.envelope.chunkCount == 0 ? message.content : [])
+            for one in taken {
+                context.events.write(line(one.envelope, from: owner))
+                host.schedule(one.envelope, content: one.content)
             }
             return done.count
         }
@@ -89,20 +92,40 @@ extension CopyHolder {
         return answer.map { $0 == [1] }
     }
 
-    /// Nil if this node has the message already. The chunks of a large one are written here.
-    private func message(
+    /// Nil if the message is finished, or if this node has it already and that one is not doubtful.
+    private func take(
         _ id: QueueID, _ copy: HeldCopy, from owner: NodeID, mayBeHandedOver: Bool, _ host: any CopyHost
-    ) async throws -> (NewMessage, history: [[UInt8]])? {
-        let store = context.store
-        let own = try store.envelope(id)
-        guard own == nil || own?.offered != nil else { return nil }
+    ) async throws -> Taken? {
+        let own = try context.store.envelope(id)
         let standing = standing(of: id, copy, from: owner)
+        let isQueued = own != nil && own?.offered == nil
+        guard !isQueued || own?.isDoubtful == true && standing != .finished else { return nil }
         // † A leaving node keeps the record of a message that it has handed over, and never delivers that.
+        let newID = own?.offered == nil && standing != .finished ? id : host.newID()
         guard
-            var envelope = context.coding.envelope(
-                copy.envelope, id: own == nil && standing != .finished ? id : host.newID()),
-            envelope.chunkCount == copy.place.chunkCount,
-            let first = try store.contentPiece(copy.place.slot, number: 0)
+            let envelope = try envelope(
+                of: copy, id: id, as: newID, from: owner, standing, mayBeHandedOver: mayBeHandedOver, host)
+        else { return nil }
+        if isQueued {
+            guard host.relinquish([id]).isEmpty else { throw CallFailure("a message is busy") }
+            // An operator may have changed or deleted it until now.
+            if let current = try context.store.envelope(id) {
+                let (updated, progress) = current.updated(from: envelope)
+                let event = LedgerLine(id: id, at: context.clock(), line: line(updated, from: owner))
+                return Taken(
+                    envelope: updated, changes: [.amend(updated), .progress(id, progress), .ledger(event)])
+            }
+        }
+        return try await adding(envelope, of: copy, from: owner)
+    }
+
+    /// With the holds that this node must add. Nil if no recipient waits.
+    private func envelope(
+        of copy: HeldCopy, id: QueueID, as newID: QueueID, from owner: NodeID,
+        _ standing: HolderTerm.Standing, mayBeHandedOver: Bool, _ host: any CopyHost
+    ) throws -> Envelope? {
+        guard var envelope = context.coding.envelope(copy.envelope, id: newID),
+            envelope.chunkCount == copy.place.chunkCount
         else { throw StoreError.damaged(detail: "the copy of \(id)") }
         guard envelope.recipients.contains(where: { $0.progress.state == .waiting }) else { return nil }
         if mayBeHandedOver {
@@ -124,6 +147,15 @@ extension CopyHolder {
             let reason = "it has finished the message; recover it only if `chappe explain \(id)` shows a loss"
             envelope = envelope.dropped(member: name, by: name, reason: reason, at: context.clock())
         }
+        return envelope
+    }
+
+    /// The chunks of a large message are written here.
+    private func adding(_ envelope: Envelope, of copy: HeldCopy, from owner: NodeID) async throws -> Taken {
+        let store = context.store
+        guard let first = try store.contentPiece(copy.place.slot, number: 0) else {
+            throw StoreError.damaged(detail: "the copy of \(envelope.id)")
+        }
         do {
             try await store.copyChunks(of: copy.place.slot, count: envelope.chunkCount, to: envelope.id)
         } catch {
@@ -131,7 +163,13 @@ extension CopyHolder {
             throw error
         }
         let (history, content) = HistoryPrefix.split(first)
-        return (NewMessage(envelope: envelope, content: [content]), history + [line(envelope, from: owner)])
+        let lines = (history + [line(envelope, from: owner)]).map {
+            QueueChange.ledger(LedgerLine(id: envelope.id, at: context.clock(), line: $0))
+        }
+        return Taken(
+            envelope: envelope,
+            changes: [.accept(NewMessage(envelope: envelope, content: [content]))] + lines,
+            content: envelope.chunkCount == 0 ? [content] : [])
     }
 
     private func standing(of id: QueueID, _ copy: HeldCopy, from owner: NodeID) -> HolderTerm.Standing {
