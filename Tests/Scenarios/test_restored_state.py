@@ -115,6 +115,18 @@ def test_a_newer_backup_after_an_older_one_keeps_the_changes_of_both(world):
     assert [each["name"] for each in export(node, "--replaced")] == ["after"]
 
 
+def test_a_second_restore_lists_a_token_that_was_revoked_before_the_first(world):
+    node = world.node()
+    older = back_up(node).rename(world.path / "older")
+    node.must("token", "add", "admin", "role=administrator")
+    newer = back_up(node)
+    node.must("token", "rm", "admin")
+    node.stop()
+    assert "token admin" not in node.must("store", "restore", older, "--yes")
+    node.start().stop()
+    assert "token admin" in node.must("store", "restore", newer, "--yes")
+
+
 def test_a_hold_returns_with_its_backup_and_a_later_release_stays(world):
     node = world.node()
     world.mailboxes.defer()

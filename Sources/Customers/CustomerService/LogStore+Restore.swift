@@ -17,9 +17,21 @@ extension LogStore {
         for key in unerased.keys { erasures[key] = nil }
         try await keep(
             replaced: lost, erasures: erasures, awaitsImport: !changed.isEmpty || other.awaitsImport)
+        let undone = isRelated ? try await keepRemovals(of: other, known: removed) : []
         return NewerChanges(
-            replacedCount: lost.count, erasureCount: erasures.count, removed: isRelated ? removed : [],
+            replacedCount: lost.count, erasureCount: erasures.count, removed: undone,
             unerasedTenants: unerased.values.sorted())
+    }
+
+    /// Returns the objects of this store that were removed in the other one, also before an earlier restore.
+    private func keepRemovals(
+        of other: LogStore, known: [ObjectRecord]
+    ) async throws(StoreError) -> [ObjectRecord] {
+        var removals = try EarlierRemovals(in: other)
+        // The other log may no longer have the entries of these.
+        for record in known { removals.insert(record, at: record.stamp.createdAt) }
+        try await removals.add(to: store)
+        return directory.allRecords.filter(removals.contains)
     }
 
     private func contains(_ other: LogStore) -> Bool {

@@ -137,6 +137,25 @@ struct CustomerServiceTests {
     }
 
     @Test(
+        "a second restore lists a removal that the first one has taken out of the log",
+        arguments: [false, true])
+    func removalBeforeTwoRestores(isCreatedAgain: Bool) async throws {
+        let (term, gone) = (LogPosition.Term(order: 1, round: 1), try tenant("gone"))
+        var logs = stores.map { LogStore($0, CustomerDirectory { Timestamp(seconds: 0) }) }
+        var entries = [[try tenant("a")], [gone], [gone.removal]].enumerated().map {
+            LogEntry(LogPosition(term, UInt64($0 + 1)), at: cluster.clock.now, records: $1)
+        }
+        try await logs[0].append(entries)
+        try await logs[1].append([entries[0]])
+        cluster.clock.advance(by: .seconds(1))
+        entries.append(LogEntry(LogPosition(term, 4), at: cluster.clock.now, records: [try tenant("gone")]))
+        try await logs[2].append(Array(entries.prefix(isCreatedAgain ? 4 : 2)))
+        #expect(try await CustomerService.keepReplaced(of: stores[0], in: stores[1]).removals.isEmpty)
+        let second = try await CustomerService.keepReplaced(of: stores[1], in: stores[2])
+        #expect(second.removals == (isCreatedAgain ? [] : ["tenant gone with its objects"]))
+    }
+
+    @Test(
         "an erasure outlives a restore, and reaches the members unless they are another cluster",
         arguments: [false, true])
     func erasureAfterRestore(joinsAnother: Bool) async throws {
