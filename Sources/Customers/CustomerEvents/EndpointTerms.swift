@@ -87,6 +87,12 @@ struct EndpointTerms: Sendable {
         requests = (max(running / 2, 1), now + pause * Self.pausesUntilMoreRequests)
     }
 
+    /// For a failure that its events did not cause. Many endpoints answer 500 or 502 to too many requests.
+    mutating func noteOverload(running: Int, now: ContinuousClock.Instant = .now) {
+        guard requestsMost(now: now) >= running else { return }
+        requests = (max(running - 1, 1), now + Self.pauseShortest * Self.pausesUntilMoreRequests)
+    }
+
     @discardableResult
     private mutating func pause(for asked: Duration, now: ContinuousClock.Instant) -> Duration {
         let pause = min(max(asked, Self.pauseShortest), Self.retryAfterLongest)

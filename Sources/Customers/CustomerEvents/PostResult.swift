@@ -6,6 +6,7 @@ struct PostResult: Sendable {
     let time: Duration
     /// An empty request has passed just before this one.
     private(set) var followsProbe = false
+    private var isProbe = false
 
     init(of request: () async throws -> WebAnswer) async {
         let start = ContinuousClock.now
@@ -20,6 +21,8 @@ struct PostResult: Sendable {
     var isRefused: Bool { !isTaken && answer?.asksForPause == false && !isTooLarge }
     /// The request's content cannot be the cause.
     var isOutage: Bool { answer?.asksForPause ?? Task.isCancelled }
+    /// A probe has shown that the events did not cause their failure.
+    var clearsEvents: Bool { isProbe || followsProbe && isTaken }
 
     var detail: String {
         switch result {
@@ -32,7 +35,8 @@ struct PostResult: Sendable {
     ///
     /// If the empty request fails, this returns its result.
     static func probing(_ events: [[UInt8]], post: ([[UInt8]]) async -> Self) async -> Self {
-        let probe = await post([])
+        var probe = await post([])
+        probe.isProbe = true
         guard probe.isTaken else { return probe }
         var again = await post(events)
         again.followsProbe = true

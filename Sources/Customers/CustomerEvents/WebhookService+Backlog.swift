@@ -25,6 +25,7 @@ extension WebhookService {
                 guard let (numbers, events, sent) = await group.next() else { break }
                 shares.withLock { $0.release(for: webhook.tenant) }
                 outbox.end(numbers, in: queue, isTaken: sent.isTaken)
+                if sent.clearsEvents { changeTerms(of: webhook) { $0.noteOverload(running: running) } }
                 if sent.isTaken {
                     window.note(successAfter: sent.time, running: running)
                     changeTerms(of: webhook) { $0.note(successOf: events, after: sent.time) }

@@ -165,6 +165,7 @@ struct WebhookBacklogTests {
         "a refused event stops no other request, and is set aside only after three failures",
         arguments: [2, 3])
     func refusedInBacklog(failures: Int) async throws {
+        let begun = ContinuousClock.now
         let left = Mutex(failures)
         let service = try await start(adding: 0) { call, _ in
             let isRefused = call.body?.contains(UInt8(ascii: "?")) == true && left.withLock { $0 > 0 }
@@ -181,6 +182,20 @@ struct WebhookBacklogTests {
         try await add(600, to: service)
         #expect(await service.sendBacklog(of: queue).size > 0 && service.outbox.count(in: queue) == 0)
         #expect(service.outbox.count(in: Outbox.Queue(webhook: "/w", isAside: true)) == failures - 2)
+        // An event that passes in the end did not cause its failures.
+        #expect((service.terms(of: webhook).requestsMost(now: begun) < 32) == (failures == 2))
+    }
+
+    @Test("a failed probe shows an overload, and the endpoint then gets one request less for 20 seconds")
+    func overload() async {
+        let probe = await PostResult.probing([[1]]) { _ in
+            await PostResult { WebAnswer(status: 502, mediaType: "", body: []) }
+        }
+        #expect(probe.clearsEvents)
+        var terms = EndpointTerms()
+        let now = ContinuousClock.now
+        for running in [4, 3, 4] { terms.noteOverload(running: running, now: now) }
+        #expect([0, 19, 20].map { terms.requestsMost(now: now + .seconds($0)) } == [2, 2, 32])
     }
 
     @Test("a lowered limit drops nothing, also after restarts, and applies once the backlog is short")
