@@ -36,6 +36,20 @@ package struct Mailbox: Hashable, Sendable, CustomStringConvertible {
 
     package var isASCII: Bool { domain.isASCII && localPart.utf8.allSatisfy { $0 < 0x80 } }
 
+    /// Clients may send `aki..mori` or `hanako.`, which are valid only in quotes (RFC 5321 §4.1.2, RFC 5322 §3.4.1).
+    package var quotingStrayDots: Mailbox {
+        let needsQuotes = localPart.withOctets { octets in
+            guard let first = octets.first, first != 0x22 else { return false }
+            var previous = UInt8(0x2E)
+            for octet in octets {
+                if octet == 0x2E, previous == 0x2E { return true }
+                previous = octet
+            }
+            return previous == 0x2E
+        }
+        return needsQuotes ? Mailbox(localPart: "\"\(localPart)\"", domain: domain) : self
+    }
+
     /// As it stands between `<` and `>`.
     package var description: String {
         domain.name.isEmpty ? localPart : String(localPart, joinedBy: "@", domain.name)

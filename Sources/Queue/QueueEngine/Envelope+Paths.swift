@@ -37,8 +37,9 @@ extension Envelope {
         let owner = MailOwner(tenant: labels?.tenant)
         guard labels?.hidesTargets != true else {
             let written = recipient.originalRecipient.flatMap { text -> RecipientPath.Step? in
-                let address = text.drop { $0 != ";" }.dropFirst()
-                guard let at = address.lastIndex(of: "@") else { return nil }
+                guard let address = TypedAddress(text)?.address, let at = address.lastIndex(of: "@") else {
+                    return nil
+                }
                 let mailbox = Mailbox(
                     localPart: String(address[..<at]), domain: Domain(address[at...].dropFirst()))
                 return RecipientPath.Step(mailbox, owner: .provider)

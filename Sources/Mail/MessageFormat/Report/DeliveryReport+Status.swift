@@ -2,6 +2,9 @@ import MailValues
 
 /// The part for programs: `message/delivery-status` (RFC 3464 §2).
 extension DeliveryReport {
+    /// With the name of its field, an address must fit into a line of 998 octets (RFC 5322 §2.1.1).
+    private static let addressOctetsLongest = 998 - "Original-Recipient: ".utf8.count
+
     func appendStatusPart(to octets: inout [UInt8]) {
         appendDelimiter(to: &octets)
         octets.append("Content-Description: Delivery report\r\nContent-Type: ")
@@ -35,15 +38,18 @@ extension DeliveryReport {
     }
 
     private func append(_ recipient: Recipient, isUTF8: Bool, to octets: inout [UInt8]) {
-        if let address = recipient.originalRecipient {
+        if let original = recipient.originalRecipient.map({ Self.value(ofTyped: $0, isUTF8: isUTF8) }),
+            original.count <= Self.addressOctetsLongest
+        {
             octets.append("Original-Recipient: ")
-            appendTyped(address, isUTF8: isUTF8, to: &octets)
+            octets += original
             octets.append("\r\n")
         }
         octets.append("Final-Recipient: ")
         // RFC 6533 §3: addresses outside of ASCII have a type of their own.
-        let type = recipient.mailbox.isASCII ? "rfc822; " : "utf-8; "
-        appendTyped(type + recipient.mailbox.description, isUTF8: isUTF8, to: &octets)
+        let final = (recipient.mailbox.isASCII ? "rfc822; " : "utf-8; ") + recipient.mailbox.description
+        // The field is required. Only an address that is escaped to ASCII can be too long.
+        octets += Self.value(ofTyped: final, isUTF8: isUTF8).prefix(Self.addressOctetsLongest)
         octets.append("\r\nAction: ")
         octets.append(contentsOf: recipient.action.rawValue.utf8)
         octets.append("\r\nStatus: ")
@@ -73,37 +79,18 @@ extension DeliveryReport {
         }
     }
 
-    /// An address with its type; `utf-8` ones in ASCII unless the part is of the global kind (RFC 6533 §3).
-    private func appendTyped(_ address: String, isUTF8: Bool, to octets: inout [UInt8]) {
-        guard let semicolon = address.firstIndex(of: ";"), address[..<semicolon].lowercased() == "utf-8"
-        else {
-            octets.append(contentsOf: address.printable(limit: 500).utf8)
-            return
+    /// A `utf-8` address is escaped, unless the part is of the global kind (RFC 6533 §3).
+    private static func value(ofTyped text: String, isUTF8: Bool) -> [UInt8] {
+        guard let typed = TypedAddress(text), typed.isUTF8 else {
+            return Array(text.printable(limit: 500).utf8)
         }
-        let value = address[address.index(after: semicolon)...].drop { $0 == " " }
-        octets.append("utf-8; ")
-        if isUTF8 {
-            octets.append(clean: String(value))
-        } else {
-            for scalar in value.unicodeScalars { octets.append(embedded: scalar) }
-        }
+        var octets = Array("utf-8; ".utf8)
+        octets.append(clean: isUTF8 ? typed.address : typed.escapedAddress(keepsUTF8: false))
+        return octets
     }
 }
 
 extension [UInt8] {
-    /// One letter of `utf-8-addr-xtext` (RFC 6533 §3): what is not a QCHAR becomes `\x{…}`.
-    fileprivate mutating func append(embedded scalar: Unicode.Scalar) {
-        switch scalar.value {
-        case 0x21...0x2A, 0x2C...0x3C, 0x3E...0x5B, 0x5D...0x7E: append(UInt8(scalar.value))
-        default:
-            let digits = String(scalar.value, radix: 16, uppercase: true)
-            append("\\x{")
-            if digits.utf8.count < 2 { append(0x30) }
-            append(contentsOf: digits.utf8)
-            append(0x7D)
-        }
-    }
-
     /// Printable ASCII, folded at spaces so that no line is longer than people like to read (RFC 5322
     /// §2.1.1).
     fileprivate mutating func append(folded text: String) {

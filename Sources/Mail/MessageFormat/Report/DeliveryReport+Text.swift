@@ -54,10 +54,10 @@ extension DeliveryReport {
     private func append(_ recipient: Recipient, to text: inout ReportText) {
         text.line("")
         text.line("    \(recipient.mailbox)")
-        if let written = recipient.originalRecipient?.split(separator: ";", maxSplits: 1).last,
+        if let written = recipient.originalRecipient.flatMap(TypedAddress.init)?.address,
             written.lowercased() != recipient.mailbox.description.lowercased()
         {
-            let address = String(written).printable(limit: 255)
+            let address = written.printable(limit: 255)
             text.indented("You wrote to \(address), which may have reached others.")
         }
         if recipient.action == .failed || recipient.action == .delayed {

@@ -175,22 +175,12 @@ package struct DeliveryReport: Sendable {
         octets.append("\r\n")
     }
 
-    /// SMTP clients may send `aki..mori` or `hanako.` without quotes. A header needs them (RFC 5322 §3.4.1).
-    private var senderInHeader: Mailbox {
-        let atoms = sender.localPart.utf8.split(
-            separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
-        guard !sender.localPart.utf8.contains(UInt8(ascii: "\"")), atoms.contains(where: \.isEmpty) else {
-            return sender
-        }
-        return Mailbox(localPart: "\"\(sender.localPart)\"", domain: sender.domain)
-    }
-
     private func appendHeader(to octets: inout [UInt8]) {
         SubmissionFields.appendDate(at, to: &octets)
         octets.append("From: Mail Delivery System <")
         octets.append(clean: postmaster.description)
         octets.append(">\r\nTo: <")
-        octets.append(clean: senderInHeader.description)
+        octets.append(clean: sender.quotingStrayDots.description)
         octets.append(">\r\nSubject: ")
         octets.append(subject)
         octets.append("\r\n")

@@ -93,7 +93,7 @@ package struct TraceHeader: Sendable {
     /// Only an address of printable ASCII that fits. The history of the message has the others.
     private func putRecipient(room: Int, to writer: inout OctetWriter) {
         guard let recipient else { return }
-        let (local, domain) = (recipient.localPart, recipient.domain.name)
+        let (local, domain) = (recipient.quotingStrayDots.localPart, recipient.domain.name)
         func isPlain(_ text: String) -> Bool {
             text.withOctets { $0.allSatisfy { $0 > 0x20 && $0 < 0x7F && $0 != 0x3C && $0 != 0x3E } }
         }

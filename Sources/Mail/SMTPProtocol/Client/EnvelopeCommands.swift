@@ -61,7 +61,7 @@ struct EnvelopeCommands: Sendable {
 
     private func append(_ mailbox: Mailbox?, smtpUTF8: Bool, to octets: inout [UInt8]) -> Bool {
         guard let mailbox else { return true }
-        guard octets.appendLocalPart(mailbox.localPart) else { return false }
+        guard octets.appendPathText(mailbox.quotingStrayDots.localPart) else { return false }
         guard !mailbox.domain.name.isEmpty else { return true }
         octets.append(0x40)
         // RFC 6531 §3.2, §3.4
@@ -94,25 +94,6 @@ extension String {
 }
 
 extension [UInt8] {
-    /// As `appendPathText`. `aki..mori` and `hanako.` are valid only in quotes (RFC 5321 §4.1.2).
-    fileprivate mutating func appendLocalPart(_ text: String) -> Bool {
-        guard !text.hasControlCharacter else { return false }
-        text.withOctets { octets in
-            var (previous, hasStrayDot) = (UInt8(0x2E), false)
-            for octet in octets {
-                if octet == 0x2E, previous == 0x2E { hasStrayDot = true }
-                previous = octet
-            }
-            let needsQuotes = (hasStrayDot || previous == 0x2E) && !octets.isEmpty && octets[0] != 0x22
-            append(atMost: octets.count + 2) { writer in
-                if needsQuotes { writer.put(0x22) }
-                writer.put(octets)
-                if needsQuotes { writer.put(0x22) }
-            }
-        }
-        return true
-    }
-
     /// False if the text has a control character, which could end the command and begin another.
     fileprivate mutating func appendPathText(_ text: String) -> Bool {
         guard !text.hasControlCharacter else { return false }
@@ -133,37 +114,21 @@ extension [UInt8] {
         }
     }
 
-    /// ` ORCPT=rfc822;…`, or nothing where the value has no address type (RFC 3461 §4.2).
+    /// ` ORCPT=rfc822;…`, or nothing if the value has no address type or is too long (RFC 3461 §4.2).
     fileprivate mutating func appendOriginalRecipient(_ value: String, keepsUTF8: Bool) {
-        guard let semicolon = value.utf8.firstIndex(of: 0x3B), semicolon != value.startIndex else { return }
-        let type = value[..<semicolon]
-        guard type.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F && $0 != 0x2B && $0 != 0x3D }) else { return }
-        append(" ORCPT=")
-        append(contentsOf: type.utf8)
-        append(0x3B)
-        let address = value[value.index(after: semicolon)...]
-        if type.lowercased() == "utf-8" {
-            appendUnitext(address, keepsUTF8: keepsUTF8)
+        guard let original = TypedAddress(value),
+            original.type.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F && $0 != 0x2B && $0 != 0x3D })
+        else { return }
+        var parameter = Array("ORCPT=\(original.type);".utf8)
+        if original.isUTF8 {
+            parameter += original.escapedAddress(keepsUTF8: keepsUTF8).utf8
         } else {
-            appendXText(address)
+            parameter.appendXText(original.address)
         }
-    }
-
-    /// utf-8-addr-unitext, or utf-8-addr-xtext for a peer without SMTPUTF8 (RFC 6533 §3).
-    private mutating func appendUnitext(_ text: Substring, keepsUTF8: Bool) {
-        for scalar in text.unicodeScalars {
-            let isPlain =
-                scalar.value > 0x20 && scalar.value < 0x7F && !"\\+=".unicodeScalars.contains(scalar)
-            if isPlain || keepsUTF8 && scalar.value >= 0xA0 {
-                append(contentsOf: String(scalar).utf8)
-            } else {
-                append("\\x{")
-                let digits = String(scalar.value, radix: 16, uppercase: true)
-                if digits.utf8.count < 2 { append(0x30) }
-                append(contentsOf: digits.utf8)
-                append(0x7D)
-            }
-        }
+        // Escapes make an accepted value longer. The peer may refuse the recipient for that.
+        guard parameter.count <= DSNExtension.originalRecipientOctets else { return }
+        append(0x20)
+        append(contentsOf: parameter)
     }
 
     private static func digit(_ value: UInt8) -> UInt8 { value < 10 ? 0x30 + value : 0x37 + value }

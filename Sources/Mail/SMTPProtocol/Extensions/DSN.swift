@@ -8,8 +8,8 @@ enum DSNExtension: ServiceExtension {
 
     /// Octets of ENVID, decoded (RFC 3461 §4.4).
     private static let envelopeIDOctets = 100
-    /// Octets of ORCPT, as it came (RFC 3461 §4.2).
-    private static let originalRecipientOctets = 500
+    /// Octets of ORCPT on the wire (RFC 3461 §4.2).
+    static let originalRecipientOctets = 500
 
     static func takeMail(_ parameter: Parameter, into command: inout MailCommand) throws(CommandError) -> Bool
     {

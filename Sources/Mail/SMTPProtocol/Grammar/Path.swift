@@ -243,7 +243,8 @@ package struct PathParser {
         try take(0x5D)
         guard inner.count <= Self.domainOctets else { throw .domainTooLong }
         if inner.hasKeywordPrefix("IPV6:") {
-            guard IPAddress(String(decoding: inner.part(from: 5), as: UTF8.self)) != nil else {
+            let address = inner.part(from: 5)
+            guard address.contains(0x3A), IPAddress(String(decoding: address, as: UTF8.self)) != nil else {
                 throw .syntax
             }
         } else if let colon = inner.firstIndex(of: 0x3A) {

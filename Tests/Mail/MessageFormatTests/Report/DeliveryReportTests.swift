@@ -280,6 +280,24 @@ struct DeliveryReportTests {
         #expect(text.contains("j=C3=B6rg+x@ex=C3=A4mple.org"))
     }
 
+    @Test("escaped addresses make no line longer than 998 octets")
+    func longAddresses() {
+        var recipient = Self.foreign
+        recipient.mailbox = Mailbox(
+            localPart: "ö" + String(repeating: "+", count: 190), domain: Domain("example.org"))
+        recipient.originalRecipient = "utf-8;\(String(repeating: "я", count: 140))@example.org"
+        let lines = text(report([recipient])).split(separator: "\r\n")
+        #expect(lines.allSatisfy { $0.utf8.count <= 998 && !$0.hasPrefix("Original-Recipient") })
+        #expect(lines.contains { $0.hasPrefix("Final-Recipient: utf-8; \\x{F6}\\x{2B}") })
+    }
+
+    @Test("an address keeps a combining mark at its start")
+    func combiningMark() {
+        var recipient = Self.foreign
+        recipient.originalRecipient = "utf-8;\u{301}a@example.org"
+        #expect(text(report([recipient])).contains("Original-Recipient: utf-8; \\x{301}a@example.org\r\n"))
+    }
+
     @Test("a sender outside of ASCII gets the global kinds")
     func usesGlobalKinds() throws {
         let sender = Mailbox(localPart: "änna", domain: Domain("sender.example"))

@@ -88,6 +88,12 @@ struct TraceHeaderTests {
         )
     }
 
+    @Test("a recipient with stray dots is quoted")
+    func strayDots() {
+        let recipient = Mailbox(localPart: "aki..mori", domain: Domain("b.example"))
+        #expect(text(header(recipient: recipient)).contains("for <\"aki..mori\"@b.example>;"))
+    }
+
     @Test("the transport word follows EHLO, TLS, AUTH and SMTPUTF8")
     func namesTransport() {
         func word(_ extended: Bool, _ tls: Bool, _ authenticated: Bool, _ utf8: Bool) -> String {

@@ -93,6 +93,23 @@ struct ClientEnvelopeCommandsTests {
             recipient(Self.full, original: "utf-8;é@x") == "RCPT TO:<b@x.example> ORCPT=utf-8;\\x{E9}@x\r\n")
     }
 
+    @Test("an original recipient keeps a combining mark at its start")
+    func combiningMark() {
+        #expect(
+            recipient(Self.full, original: "utf-8;\u{301}a@x").hasSuffix(" ORCPT=utf-8;\\x{301}a@x\r\n"))
+    }
+
+    @Test(
+        "an original recipient is left out if its escapes exceed 500 octets",
+        arguments: [("utf-8", "я", 69), ("rfc822", "+", 161)])
+    func longOriginalRecipient(type: String, letter: String, countMost: Int) {
+        func line(_ count: Int) -> String {
+            recipient(Self.full, original: "\(type);\(String(repeating: letter, count: count))@x")
+        }
+        #expect(line(countMost).contains(" ORCPT=\(type);"))
+        #expect(line(countMost + 1) == "RCPT TO:<b@x.example>\r\n")
+    }
+
     @Test(
         "a local part with stray dots is sent in quotes",
         arguments: [

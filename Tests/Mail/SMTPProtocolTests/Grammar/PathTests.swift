@@ -97,7 +97,7 @@ struct PathTests {
         Case("<\"a\"@>", .syntax),
         Case("<a@[]>", .syntax), Case("<a@[192.0.2.256]>", .syntax), Case("<a@[192.0.2.1>", .syntax),
         Case("<a@[IPv6:::g]>", .syntax), Case("<a@[:x]>", .syntax), Case("<a@[x:]>", .syntax),
-        Case("<a@[a b]>", .syntax),
+        Case("<a@[a b]>", .syntax), Case("<a@[IPv6:192.0.2.1]>", .syntax),
         Case("<@b.example:>", .syntax), Case("<@b.example,a@c.example>", .syntax),
         Case("<@b.example;a@c.example>", .syntax),
         Case("<a@bü\u{85}.example>", .notUTF8), Case("<ä\u{2028}@b.example>", .notUTF8),
