@@ -116,6 +116,28 @@ def test_a_message_that_has_come_back_by_a_take_over_is_kept(world):
     deliver(world, nodes, [sent])
 
 
+def test_a_hold_and_a_deletion_by_hand_cost_no_message(world):
+    first, second = nodes = world.cluster(2)
+    world.mailboxes.defer()
+    held, deleted_there, deleted_here, plain = all_sent = [second.send_until_final() for _ in range(4)]
+    await_copies(second, [first], len(all_sent))
+    backup = back_up(second, "backup")
+    restore(second, backup)
+    wait_for(lambda: len(holds(first)) == len(all_sent) and not holds(second), "the take-over")
+    restore(second, backup)
+    world.settle(nodes)
+    hold(second, held, "lawsuit")
+    change(first, "delete", deleted_there)
+    change(second, "delete", deleted_here)
+    wait_for(lambda: first.events(id=deleted_there.id, kind="deletion"), "the first event")
+    assert wait_for(lambda: second.events(id=deleted_here.id, kind="deletion"), "the second event")[0]["held_by"] == ["restore"]
+    with open(first.folder / "events", "a") as events:
+        events.write('{"kind":"cut by a full disk\n')
+
+    assert sort(second, [first]) == {plain.id}
+    assert holds(second) == {held.id: "operator", deleted_there.id: ""}
+
+
 def die_and_return(node, nodes):
     """The others take its mail over."""
     others = [each for each in nodes if each is not node]

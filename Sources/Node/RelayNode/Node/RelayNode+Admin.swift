@@ -201,8 +201,8 @@ extension RelayNode: AdminBackend, HealthSource {
                 .init(
                     .degraded, "everything that was queued is held: \(hold.reason)",
                     advice:
-                        "releasing it unchecked can send mail twice. List it with `chappe queue ls --held-by \(hold.by)`, delete what was "
-                        + "delivered or is queued on another node, and release the rest with "
+                        "releasing it unchecked can send mail twice. List it with `chappe queue ls --held-by \(hold.by)`, "
+                        + "delete on this node what was delivered or is queued on another one, and release the rest with "
                         + "`chappe queue release --held-by \(hold.by)` (runbook restore-backup.md)"
                 ).alerting(.heldMail, about: [hold.by]))
         }
