@@ -11,6 +11,7 @@ import pytest
 from capacity import ALL, RESULT, Costs, median_costs
 from lockcode import Program
 from nodeprocess import TREE
+from shares import Samples
 
 COSTS = Costs(alone={ALL: 0.001}, pair={ALL: 0.002, "store-writer": 0.0002}, other={ALL: 0.0001}, locks={"Dispatcher": 0.00005},
               size=80_000, written=50_000, between=20_000, memory=2**28)
@@ -77,3 +78,18 @@ def test_the_tables_show_the_kept_results_of_the_same_programs(tmp_path):
                 "0.91, 0.52 | 0.8 of that with none | missed", "| 12 | 0 | trial failed", "| 300 MiB; it states 900 MiB |", "not run: --rows webhooks"):
         assert row in " ".join(answer.stdout.split())
     assert "not a measurement" in "".join(ElementTree.parse(tmp_path / "scaling.svg").getroot().itertext())
+
+
+def test_perf_is_started_again_if_it_fails_to_attach(tmp_path, monkeypatch):
+    perf = tmp_path / "perf"
+    monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
+    samples = Samples(os.getpid(), tmp_path / "samples")
+    perf.write_text(f"#!/bin/sh\nmkdir {tmp_path}/failed 2>/dev/null && exit 1\nread ping; echo ack; read last; echo $last >{tmp_path}/last\n")
+    perf.chmod(0o755)
+    with samples.recording():
+        pass
+    assert (tmp_path / "last").read_text() == "stop\n"
+
+    perf.write_text("#!/bin/sh\nexit 1\n")
+    with pytest.raises(SystemExit, match="perf cannot sample"), samples.recording():
+        pass

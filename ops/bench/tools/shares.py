@@ -21,6 +21,8 @@ from lockcode import Program
 
 # The threads of Dispatch follow the machine's real cores, and any of them can do the work.
 POOL = "pool"
+# perf sometimes fails to attach to a running node.
+PERF_ATTEMPTS = 3
 
 
 class Thread(NamedTuple):
@@ -56,15 +58,19 @@ class Samples:
     @contextlib.contextmanager
     def recording(self) -> Iterator[None]:
         """Debian's libraries have no frame pointers, so perf copies the stack."""
-        with running("perf", "record", "-qNB", "-e", "cpu-clock", "-F", "999", "-m", "16M", "--call-graph", "dwarf,32768", "--control", "fd:0,1",
-                     "-o", self.file, "-p", str(self.process), stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0) as perf:
-            perf.stdin.write(b"ping\n")
-            if not perf.stdout.readline():
-                raise SystemExit("perf cannot sample the node; try: perf record -e cpu-clock true")
-            yield
-            # It finishes its file only while its pipes are open.
-            perf.stdin.write(b"stop\n")
-            perf.wait()
+        for _ in range(PERF_ATTEMPTS):
+            with running("perf", "record", "-qNB", "-e", "cpu-clock", "-F", "999", "-m", "16M", "--call-graph", "dwarf,32768", "--control", "fd:0,1",
+                         "-o", self.file, "-p", str(self.process), stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0) as perf:
+                with contextlib.suppress(BrokenPipeError):
+                    perf.stdin.write(b"ping\n")
+                if not perf.stdout.readline():
+                    continue
+                yield
+                # It finishes its file only while its pipes are open.
+                perf.stdin.write(b"stop\n")
+                perf.wait()
+                return
+        raise SystemExit("perf cannot sample the node; try: perf record -e cpu-clock true")
 
     def locks(self) -> dict[str, float]:
         stacks = subprocess.check_output(["perf", "script", "-i", self.file, "-F", "tid,ip,dso", "--no-inline", "--no-demangle"], text=True)
