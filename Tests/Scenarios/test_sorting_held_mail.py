@@ -87,6 +87,9 @@ def test_a_deletion_that_was_undone_does_not_count_again(world):
     second = back_up(node, "second")
     change(node, "delete", unwanted)
     restore(node, second)
+    # An operator may take a held message for a duplicate.
+    change(node, "delete", wanted)
+    restore(node, second)
     assert sort(node) == {unwanted.id}
     deliver(world, [node], [wanted])
 
@@ -111,9 +114,28 @@ def test_a_message_that_has_come_back_by_a_take_over_is_kept(world):
     await_copies(first, [second], 1)
     restore(first, back_up(first, "other"))
     wait_for(lambda: has(second) and not has(first), "the second take-over")
-    hold(second, sent, "so that the commands look at it")
     assert not sort(second, [first])
     deliver(world, nodes, [sent])
+
+
+def test_a_leave_names_the_member_whose_duplicates_block_it(world):
+    first, second = nodes = world.cluster(2)
+    world.mailboxes.defer()
+    sent = second.send_until_final()
+    await_copies(second, [first], 1)
+    backup = back_up(second, "backup")
+    restore(second, backup)
+    wait_for(lambda: holds(first) and not holds(second), "the take-over")
+    restore(second, backup)
+    world.settle(nodes)
+
+    first.run("leave", "--no-wait")
+    wait_for(lambda: f"refused by {second.name}" in first.run("status").stdout, "the reason")
+    first.must("leave", "--stay")
+    wait_for(lambda: "offeredTo" not in first.must("queue", "ls", "-o", "jsonl"), "the end of the offer")
+    assert sort(second, [first]) == {sent.id}
+    first.must("leave")
+    deliver(world, [second], [sent])
 
 
 def test_a_hold_and_a_deletion_by_hand_cost_no_message(world):

@@ -33,6 +33,8 @@ extension LeavingNode {
         /// All other members have left or were evicted. The leave ends when the queue is empty.
         case lastMember
         case noSpace
+        /// These receivers keep refusing the remaining messages, usually because they have some with the same ids.
+        case refusing([NodeID])
     }
 
     package func obstacle(now: Uptime) -> Obstacle? {
@@ -46,7 +48,12 @@ extension LeavingNode {
             || reachableMembers.contains { receivers[$0]?.isSettled == false }
         if isMoreToGive {
             let eligible = receivers.values.filter { isEligible($0.status) }
-            return eligible.allSatisfy { $0.isPaused(now: now) } ? .noSpace : nil
+            if eligible.allSatisfy({ $0.isPaused(now: now) }) { return .noSpace }
+            let refusing = receivers.filter { $1.keepsRefusing(limits, now: now) }.map(\.key).sorted()
+            let isStalled = reachableMembers.allSatisfy {
+                refusing.contains($0) || receivers[$0]?.isSettled != false
+            }
+            return isStalled && !refusing.isEmpty ? .refusing(refusing) : nil
         }
         let silent = receivers.filter { $1.status == .silent && !$1.marks.isEmpty }.map(\.key).sorted()
         return silent.isEmpty ? nil : .silent(silent)

@@ -103,6 +103,7 @@ extension LeavingNode {
             switch answer.outcome {
             case .taken:
                 receivers[receiver]?.set(id, .taken)
+                receivers[receiver]?.refusals = nil
                 counters.taken += 1
                 continue
             case .missed: receivers[receiver]?.free(id)
@@ -112,8 +113,10 @@ extension LeavingNode {
             case .closed:
                 receivers[receiver]?.free(id)
                 receivers[receiver]?.isAccepting = false
-            case .busy: receivers[receiver]?.postpone(id, until: now + limits.delayWhenBusy)
-            case .damaged: receivers[receiver]?.postpone(id, until: now + limits.delayWhenFull)
+            case .busy, .damaged:
+                let delay = answer.outcome == .busy ? limits.delayWhenBusy : limits.delayWhenFull
+                receivers[receiver]?.postpone(id, until: now + delay)
+                receivers[receiver]?.refused(limits, now: now)
             }
             counters.refused += 1
             receivers[receiver]?.passAfter = now + limits.retryInterval

@@ -34,6 +34,8 @@ package struct ReceiverState: Sendable {
     var isHolder = false
     /// The epoch of its last pass, if it claims those messages before it delivers them.
     var claimingEpoch: UInt64?
+    /// The first and the last time that it refused a single message, since it last accepted one.
+    var refusals: (first: Uptime, last: Uptime)?
 
     package struct Mark: Sendable {
         package enum Status: Sendable, Equatable {
@@ -94,6 +96,18 @@ package struct ReceiverState: Sendable {
     func isPaused(now: Uptime) -> Bool {
         guard case .open(let open) = link else { return false }
         return !isAccepting || open.pausedUntil.map { $0 > now } ?? false
+    }
+
+    /// Whether it has only refused messages for some time, and still does.
+    func keepsRefusing(_ limits: HandoverLimits, now: Uptime) -> Bool {
+        guard let refusals else { return false }
+        return refusals.last - refusals.first >= limits.retryInterval
+            && now - refusals.last < limits.answerTimeout
+    }
+
+    mutating func refused(_ limits: HandoverLimits, now: Uptime) {
+        let first = refusals.flatMap { now - $0.last < limits.answerTimeout ? $0.first : nil }
+        refusals = (first ?? now, now)
     }
 
     // MARK: Marks

@@ -15,6 +15,7 @@ enum HandoverNotation {
         switch node.obstacle(now: now) {
         case nil: "\(node.phase)"
         case .silent(let nodes): "\(node.phase), waits for \(nodes.map(name).joined(separator: ","))"
+        case .refusing(let nodes): "\(node.phase), refused by \(nodes.map(name).joined(separator: ","))"
         case let obstacle?: "\(node.phase), \(obstacle)"
         }
     }

@@ -215,12 +215,20 @@ extension RelayNode {
                 + "to end sooner, add a member or run `chappe leave --stay`"
         case .noSpace: return "the other members are full or accept no mail; run `chappe status` on them"
         case .silent(let nodes):
-            var names: [String] = []
-            for node in nodes { names.append(await cluster.name(of: node)) }
             return
-                "\(names.joined(separator: ", ")) may have stored messages and does not answer: start it, "
+                "\(await names(of: nodes)) may have stored messages and does not answer: start it, "
                 + "or run `chappe force-leave` if it is gone for good"
+        case .refusing(let nodes):
+            return
+                "messages are refused by \(await names(of: nodes)), probably as duplicates after a restore: "
+                + "run `chappe leave --stay`, sort the held messages there (\(Runbook.restoreBackup.path)), and leave again"
         }
+    }
+
+    private func names(of nodes: [NodeID]) async -> String {
+        var names: [String] = []
+        for node in nodes { names.append(await cluster.name(of: node)) }
+        return names.joined(separator: ", ")
     }
 
     /// The line about a leave in `status`, if any.

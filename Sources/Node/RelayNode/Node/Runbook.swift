@@ -6,6 +6,7 @@ enum Runbook: String, CaseIterable {
     case clock
     case diskFull = "disk-full"
     case queueGrows = "queue-grows"
+    case restoreBackup = "restore-backup"
     case storeSick = "store-sick"
 
     static let installed = "/usr/share/doc/chappe/runbooks"
