@@ -1,37 +1,22 @@
-"""The commands of "Sort the held messages" in runbooks/restore-backup.md must never delete the only copy."""
+"""`chappe queue sort` must never delete the only copy, nor send mail that was stopped."""
 
 import json
 import shutil
-import textwrap
 
 import pytest
 from harness import HOST, wait_for
 from test_backup import deliver
 from test_copies import await_copies, await_deferral, copies, queue_copied, queued
 from test_restored_state import hold
-from test_runbooks import PAGES
 
 
-def sort(node, others=(), undoes_deletions=False):
-    """Returns the ids that the commands have deleted."""
-    section = PAGES["restore-backup"].split("## Sort the held messages")[1].split("##")[0]
-    collect, *lines = [line for line in section.splitlines() if line.startswith("    ") and (others or "others" not in line)]
-    script = textwrap.dedent("\n".join(lines))
-    if undoes_deletions:
-        script = script.replace('or .operation=="delete"', "")
-    folder = node.folder / "others"
-    shutil.rmtree(folder, ignore_errors=True)
-    folder.mkdir()
-    for other in others:
-        run_in(other, collect.replace("$(hostname)", f"{folder}/{other.name}"))
-    run_in(node, script)
-    return set((node.folder / "duplicates").read_text().split())
-
-
-def run_in(node, script):
-    script = script.replace("/var/log/chappe/events.jsonl", f"{node.folder}/events")
-    done = node.shell("bash", "-c", f"cd {node.folder}; PATH=$CHAPPE_BIN:$PATH\n{script}")
-    assert "jq:" not in done.stderr, done
+def sort(node, others=()):
+    """Returns the ids that it has deleted, and those that it has kept."""
+    done = node.run("queue", "sort", "--yes", "-o", "jsonl", *(each.folder / "events" for each in (node, *others)))
+    rows = [json.loads(line) for line in done.stdout.splitlines()]
+    deleted, kept = ({row["id"] for row in rows if row["action"] == action} for action in ("delete", "keep"))
+    assert done.returncode == bool(kept), done
+    return deleted, kept
 
 
 def holds(node):
@@ -40,8 +25,10 @@ def holds(node):
     return {row["id"]: row.get("hold", {}).get("by", "").partition(":")[0] for row in rows}
 
 
-def restore(node, backup):
+def restore(node, backup, loses_disk=False):
     node.stop()
+    if loses_disk:
+        shutil.rmtree(node.data / "queue")
     node.must("store", "restore", backup, "--yes")
     node.start()
 
@@ -70,7 +57,7 @@ def test_only_mail_without_a_waiting_recipient_is_deleted_and_a_new_hold_stays(w
     restore(node, backup)
     hold(node, held, "lawsuit")
 
-    assert sort(node) == {delivered.id, bounced.id}
+    assert sort(node) == ({delivered.id, bounced.id}, set())
     assert node.must("queue", "ls", "--state", "held", "-q").split() == [held.id]
     assert "--held-by restore" not in node.run("status").stdout
     deliver(world, [node], [waiting])
@@ -83,15 +70,30 @@ def test_a_deletion_that_was_undone_does_not_count_again(world):
     first = back_up(node, "first")
     change(node, "delete", wanted)
     restore(node, first)
-    assert not sort(node, undoes_deletions=True)
+    assert sort(node) == (set(), {wanted.id})
+    change(node, "release", wanted)
     second = back_up(node, "second")
     change(node, "delete", unwanted)
     restore(node, second)
-    # An operator may take a held message for a duplicate.
-    change(node, "delete", wanted)
-    restore(node, second)
-    assert sort(node) == {unwanted.id}
+    assert sort(node) == (set(), {unwanted.id})
+    change(node, "delete", unwanted)
     deliver(world, [node], [wanted])
+
+
+def test_after_a_lost_disk_mail_that_was_held_or_has_lost_its_bounce_stays_held(world):
+    node = world.node()
+    world.mailboxes.defer()
+    world.remote.defer()
+    held, bounced, waiting = all_sent = [node.send_until_final() for _ in range(3)]
+    await_deferral(node, *all_sent)
+    backup = back_up(node, "backup")
+    hold(node, held, "lawsuit")
+    change(node, "bounce", bounced)
+    wait_for(lambda: node.events(kind="dsn"), "the bounce")
+    restore(node, backup, loses_disk=True)
+
+    assert sort(node) == (set(), {held.id, bounced.id})
+    assert holds(node) == {held.id: "restore", bounced.id: "restore", waiting.id: ""}
 
 
 def test_a_message_that_has_come_back_by_a_take_over_is_kept(world):
@@ -110,11 +112,11 @@ def test_a_message_that_has_come_back_by_a_take_over_is_kept(world):
     assert "kept 1 dropped message that" in second.must("store", "restore", backup, "--yes")
     second.start()
     world.settle(nodes)
-    assert sort(second, [first]) == {sent.id}
+    assert sort(second, [first]) == ({sent.id}, set())
     await_copies(first, [second], 1)
     restore(first, back_up(first, "other"))
     wait_for(lambda: has(second) and not has(first), "the second take-over")
-    assert not sort(second, [first])
+    assert sort(second, [first]) == (set(), set())
     deliver(world, nodes, [sent])
 
 
@@ -133,7 +135,7 @@ def test_a_leave_names_the_member_whose_duplicates_block_it(world):
     wait_for(lambda: f"refused by {second.name}" in first.run("status").stdout, "the reason")
     first.must("leave", "--stay")
     wait_for(lambda: "offeredTo" not in first.must("queue", "ls", "-o", "jsonl"), "the end of the offer")
-    assert sort(second, [first]) == {sent.id}
+    assert sort(second, [first]) == ({sent.id}, set())
     first.must("leave")
     deliver(world, [second], [sent])
 
@@ -152,12 +154,30 @@ def test_a_hold_and_a_deletion_by_hand_cost_no_message(world):
     change(first, "delete", deleted_there)
     change(second, "delete", deleted_here)
     wait_for(lambda: first.events(id=deleted_there.id, kind="deletion"), "the first event")
-    assert wait_for(lambda: second.events(id=deleted_here.id, kind="deletion"), "the second event")[0]["held_by"] == ["restore"]
+    wait_for(lambda: second.events(id=deleted_here.id, kind="deletion"), "the second event")
     with open(first.folder / "events", "a") as events:
         events.write('{"kind":"cut by a full disk\n')
 
-    assert sort(second, [first]) == {plain.id}
-    assert holds(second) == {held.id: "operator", deleted_there.id: ""}
+    assert sort(second, [first]) == ({plain.id}, {deleted_there.id})
+    assert holds(second) == {held.id: "operator", deleted_there.id: "restore"}
+
+    # The deletion of its duplicate must not condemn the real message.
+    restore_all(nodes)
+    assert deleted_here.id in sort(first, [second])[1]
+    second.kill()
+    refused = first.run("queue", "sort", "--yes", first.folder / "events")
+    assert refused.returncode == 2 and f"{second.name} did not answer" in refused.stderr
+
+
+def restore_all(nodes):
+    backups = [back_up(node, f"backup-{node.name}") for node in nodes]
+    for node in nodes:
+        node.stop()
+    for node, backup in zip(nodes, backups, strict=True):
+        node.must("store", "restore", backup, "--yes")
+    for node in nodes:
+        node.start(ready=False)
+    nodes[0].world.settle(nodes)
 
 
 def die_and_return(node, nodes):
@@ -193,6 +213,7 @@ def test_a_death_before_the_sorting_loses_and_repeats_nothing(world, deaths):
         die_and_return(nodes[index], nodes)
 
     for node in nodes:
-        sort(node, [other for other in nodes if other is not node])
+        if sort(node, [other for other in nodes if other is not node])[1] == {deleted.id}:
+            change(node, "delete", deleted)
     found = sorted(item for node in nodes for item in holds(node).items())
     assert found == sorted([(each.id, "operator") for each in held] + [(each.id, "") for each in waiting])

@@ -8,6 +8,8 @@ package struct Explanation: Codable, Hashable, Sendable {
     package var events: [EventRecord]
     /// In a cluster: the member that has `entry` in its queue.
     package var queuedOn: String?
+    /// If the asked node has it in its queue: the other members that have it too, each with its entry.
+    package var queuedElsewhere: [String: QueueEntry]?
     /// In a cluster: the members that did not answer, each with the reason.
     package var unanswered: [String: String]?
 

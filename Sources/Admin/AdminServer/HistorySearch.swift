@@ -16,6 +16,7 @@ struct HistorySearch {
     let tenant: Caller.Tenant?
     /// Nil without other members. A member that did not answer is not asked again.
     private(set) var unanswered: [String: String]?
+    private(set) var ownName: String?
 
     /// An `Explanation`.
     mutating func explanation(_ id: QueueID) async throws -> String {
@@ -64,7 +65,7 @@ struct HistorySearch {
         let own = try await NodeRecords(about: subject, in: backend)
         guard var members = await asked else { return [(nil, own)] }
         unanswered = members.unanswered.merging(unanswered ?? [:]) { $1 }
-        members.answers[members.ownName] = own
+        (members.answers[members.ownName], ownName) = (own, members.ownName)
         return members.answers.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
     }
 
@@ -99,6 +100,10 @@ struct HistorySearch {
         if let last = entries.max(by: { $0.at < $1.at }) {
             json += "\"entry\":\(try Self.json(last.entry)),"
             if let member = last.member { json += "\"queuedOn\":\(try Self.json(member))," }
+        }
+        if tenant == nil, entries.count > 1, entries.contains(where: { $0.member == ownName }) {
+            let others = entries.filter { $0.member != ownName }.map { ($0.member ?? "", $0.entry) }
+            json += "\"queuedElsewhere\":\(try Self.json(Dictionary(others) { first, _ in first })),"
         }
         if let unanswered { json += "\"unanswered\":\(try Self.json(unanswered))," }
         return json + "\"events\":[\(lines.joined(separator: ","))]}"

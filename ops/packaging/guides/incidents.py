@@ -56,7 +56,7 @@ def restore(world: World, nodes: list[Machine]) -> None:
     world.defer("acme")
     delivered, waiting = (world.expect(250, nodes[0], OUTSIDER, recipient) for recipient in (ANNA, BOSS))
     with Page("restore-backup") as page:
-        back_up, check, (stop, put_back, start, status), compare, sort, verify = (page.commands() for _ in range(6))
+        back_up, check, (stop, put_back, start, status), sort, verify = (page.commands() for _ in range(5))
     for node in nodes:
         node.follow(back_up)
         node.must("cp -r /var/lib/chappe/backup/* /srv/backup; rm -r /var/lib/chappe/backup")
@@ -84,7 +84,7 @@ def restore(world: World, nodes: list[Machine]) -> None:
         for other in set(nodes) - {node}:
             node.write(f"{HOME}/others/{other.name}", other.must("cat /var/log/chappe/events.jsonl"))
         if node.must("chappe queue ls --held-by restore -q").strip():
-            node.follow(compare + sort)
+            node.follow(sort, "y", on_terminal=True)
         node.follow(verify)
     assert any(sort[0] in node.history for node in nodes), "no member has held mail"
     await_empty_queues(nodes)

@@ -202,8 +202,8 @@ extension RelayNode: AdminBackend, HealthSource {
                     .degraded, "everything that was queued is held: \(hold.reason)",
                     advice:
                         "releasing it unchecked can send mail twice. List it with `chappe queue ls --held-by \(hold.by)`, "
-                        + "delete on this node what was delivered or is queued on another one, and release the rest with "
-                        + "`chappe queue release --held-by \(hold.by)` (runbook restore-backup.md)"
+                        + "and run `chappe queue sort` (\(Runbook.restoreBackup.path)); "
+                        + "`chappe queue release --held-by \(hold.by)` sends all of it"
                 ).alerting(.heldMail, about: [hold.by]))
         }
         if let expiry = firstExpiry(warnedAt: status.now.timestamp) {

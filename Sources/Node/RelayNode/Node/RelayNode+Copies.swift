@@ -61,8 +61,9 @@ extension RelayNode: CopyHost {
             return NodeStatus.Problem(
                 .degraded,
                 "\(count) \(count == 1 ? "message is" : "messages are") held by \(check.owner), and may have been delivered already",
-                advice: "review this mail with `chappe queue ls \(filter)`; "
-                    + "`chappe queue release \(filter)` sends it, and some of it may then arrive twice"
+                advice:
+                    "list it with `chappe queue ls \(filter)`, and run `chappe queue sort` (\(Runbook.restoreBackup.path)); "
+                    + "`chappe queue release \(filter)` sends all of it, and some may then arrive twice"
             ).alerting(.heldMail, about: [check.owner])
         }
     }

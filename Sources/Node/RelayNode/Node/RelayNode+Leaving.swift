@@ -221,7 +221,7 @@ extension RelayNode {
         case .refusing(let nodes):
             return
                 "messages are refused by \(await names(of: nodes)), probably as duplicates after a restore: "
-                + "run `chappe leave --stay`, sort the held messages there (\(Runbook.restoreBackup.path)), and leave again"
+                + "run `chappe leave --stay` here and `chappe queue sort` there (\(Runbook.restoreBackup.path)), and leave again"
         }
     }
 

@@ -380,9 +380,6 @@ extension OperationOrder {
         event.add("reason", .text(String(reason.prefix(500))))
         event.add("operation", .text(operation.rawValue))
         event.add("via", (operation == .delete ? askingMember : member)?.printable(limit: 255))
-        if operation == .delete, !envelope.holds.isEmpty {
-            event.add("held_by", .list(envelope.holds.map(\.by)))
-        }
         if operation == .delete, askingMember != nil { event.addRecoveryTime() }
         if operation == .delete, by == "cancellation" { envelope.describeCancelled(in: &event) }
         if operation == .release, envelope.holds.count > 1 {

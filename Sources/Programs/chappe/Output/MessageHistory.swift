@@ -126,7 +126,7 @@ enum MessageHistory {
 }
 
 extension EventRecord {
-    fileprivate func list(_ name: String) -> [String] {
+    func list(_ name: String) -> [String] {
         if case .list(let items) = fields[name] { items } else { [] }
     }
 }

@@ -8,6 +8,6 @@ struct QueueCommand: ParsableCommand {
         subcommands: [
             QueueListCommand.self, QueueSummaryCommand.self, QueueShowCommand.self, QueueRawCommand.self,
             QueueHoldCommand.self, QueueReleaseCommand.self, QueueRetryCommand.self, QueueBounceCommand.self,
-            QueueDeleteCommand.self,
+            QueueDeleteCommand.self, QueueSortCommand.self,
         ])
 }

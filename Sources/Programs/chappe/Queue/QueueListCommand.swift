@@ -24,7 +24,7 @@ struct QueueListCommand: ReportingCommand {
         var entries: [QueueEntry] = []
         var isMore = false
         for filter in try filter.filters {
-            isMore = try pages(client, filter) { entry in
+            isMore = try client.listQueue(filter, limit: limit) { entry in
                 if form.output == .jsonl { try screen.sayJSONLine(entry) } else { entries.append(entry) }
             }
         }
@@ -35,24 +35,6 @@ struct QueueListCommand: ReportingCommand {
             page: form.lines(Self.table(entries, wide: form.output == .wide, now: screen.now)))
         if isMore && form.isTable { screen.warn("… and more: --limit 0 shows all") }
         return .ok
-    }
-
-    /// Returns true if more messages match than --limit allows.
-    private func pages(
-        _ client: AdminClient, _ filter: QueueFilter, _ body: (QueueEntry) throws -> Void
-    ) throws -> Bool {
-        var cursor: String?
-        var left = limit == 0 ? Int.max : limit
-        repeat {  // ends: each page starts after the previous one
-            var query = filter.pairs
-            query.append(("limit", "\(min(left, 1000))"))
-            if let cursor { query.append(("cursor", cursor)) }
-            let page = try client.longRunning.get(Routes.queue, query: query)
-            for entry in page.entries { try body(entry) }
-            left -= page.entries.count
-            cursor = page.next
-        } while cursor != nil && left > 0
-        return cursor != nil
     }
 
     static func table(_ entries: [QueueEntry], wide: Bool, now: Timestamp) -> Table {
@@ -82,5 +64,26 @@ struct QueueListCommand: ReportingCommand {
             table.add(row)
         }
         return table
+    }
+}
+
+extension AdminClient {
+    /// Returns true if more messages match than `limit`. With 0, there is no limit.
+    @discardableResult
+    func listQueue(
+        _ filter: QueueFilter, limit: Int = 0, _ body: (QueueEntry) throws -> Void
+    ) throws -> Bool {
+        var cursor: String?
+        var left = limit == 0 ? Int.max : limit
+        repeat {  // ends: each page starts after the previous one
+            var query = filter.pairs
+            query.append(("limit", "\(min(left, 1000))"))
+            if let cursor { query.append(("cursor", cursor)) }
+            let page = try longRunning.get(Routes.queue, query: query)
+            for entry in page.entries { try body(entry) }
+            left -= page.entries.count
+            cursor = page.next
+        } while cursor != nil && left > 0
+        return cursor != nil
     }
 }

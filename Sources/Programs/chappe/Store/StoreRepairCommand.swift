@@ -73,7 +73,8 @@ struct StoreRepairCommand: ScreenCommand {
                     + "or out of date; see runbooks/store-sick.md")
         }
         if let place = report.damagedStore { lines.append("the damaged store is in \(place)") }
-        lines.append("Check the queue, then run: chappe queue release --held-by repair --reason …")
+        lines.append(
+            "All mail is held. Start the node, and run `chappe queue sort`; see runbooks/restore-backup.md")
         return lines
     }
 
