@@ -574,7 +574,7 @@ let programs: [Target] = [
         "chappe",
         on: [
             "ClusterInterface", "MailValues", "ReplicatedFacts", "Cryptography", "FilterValues",
-            "AdminProtocol", "BlockLists",
+            "AdminProtocol", "BlockLists", "Telemetry",
             "SenderPolicy", "VirusProtocols", "Campaigns", "Reputation", "RoutingPolicy", "Membership",
             "MailAuthentication", "TransportSecurity", "SourceAddresses", "Pacing", "QueueEngine",
             "SpamModel", "ConfigurationImport",

@@ -110,6 +110,13 @@ struct QueueSortTests {
         #expect(run.outcome == .refused)
     }
 
+    @Test("it reads an event after a byte order mark, and one with spaces", arguments: [":", ": "])
+    func savedByOtherPrograms(_ colon: String) async throws {
+        let delivery = #"{"kind":"delivery","id":"\#(Self.id)","rcpt_to":["anna","bob"]}"#
+        let run = try await sort("\u{FEFF}" + delivery.replacing(":", with: colon), "--dry-run")
+        #expect(run.output.contains("would delete 1 duplicate") && run.errors.isEmpty)
+    }
+
     @Test("a second release from the quarantine stays held")
     func repeatedRelease() async throws {
         func release(_ copy: String) -> String {
@@ -117,6 +124,7 @@ struct QueueSortTests {
                 + "\n"
         }
         #expect(try await sort(release(Self.id) + release(Self.id), "--dry-run").outcome == .ok)
+        #expect(try await sort(release(Self.id + #"","other"#), "--dry-run").outcome == .ok)
         let run = try await sort(release("other") + release(Self.id), "--dry-run")
         #expect(run.output.contains("\(Self.id)  keep    it was released from the quarantine more than once"))
         #expect(run.outcome == .partial)
@@ -124,7 +132,7 @@ struct QueueSortTests {
 
     @Test(
         "a file that has no events is refused",
-        arguments: ["\u{1F}\u{8B}\u{8}", "{\0\"\0k\0\n", "one\ntwo\n"])
+        arguments: ["\u{1F}\u{8B}\u{8}", "{\0\"\0k\0\n", "one\ntwo\n", #"{"MESSAGE":"text"}"#])
     func otherFile(_ text: String) async throws {
         let run = try await sort(text, "--yes")
         #expect(run.errors.contains("is not an event file") && run.outcome == .refused)
