@@ -16,6 +16,7 @@ from typing import Any, Literal
 
 import builds
 import postfix
+from background import running
 from mailworld import OWN_DOMAIN, RELAY_DOMAIN
 from node import Node
 from nodeprocess import answers, certificate, wait_for
@@ -51,15 +52,6 @@ def cpu_seconds(processes: list[int]) -> float:
         return seconds[pid] + sum(map(total, children[pid]))
 
     return sum(map(total, processes))
-
-
-@contextlib.contextmanager
-def running(*command: str | Path, **options: Any) -> Iterator[Any]:
-    with subprocess.Popen(command, **options) as process:
-        try:
-            yield process
-        finally:
-            process.terminate()
 
 
 def milter_listens() -> bool:

@@ -16,7 +16,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-from contenders import running
+from background import running
 from lockcode import Program
 
 # The threads of Dispatch follow the machine's real cores, and any of them can do the work.

@@ -8,7 +8,8 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 import mailworld
-from contenders import Contender, Site, running
+from background import running
+from contenders import Contender, Site
 from trial import TOOLS, Folder, Verdict
 from trialplan import ENCLOSURE
 
