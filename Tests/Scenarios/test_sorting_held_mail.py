@@ -2,6 +2,7 @@
 
 import json
 import shutil
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from harness import HOST, wait_for
@@ -158,8 +159,10 @@ def test_a_hold_and_a_deletion_by_hand_cost_no_message(world):
     with open(first.folder / "events", "a") as events:
         events.write('{"kind":"cut by a full disk\n')
 
-    assert sort(second, [first]) == ({plain.id}, {deleted_there.id})
-    assert holds(second) == {held.id: "operator", deleted_there.id: "restore"}
+    assert sort(second, [first]) == ({plain.id}, {held.id, deleted_there.id})
+    hold(first, held, "lawsuit")
+    assert sort(second, [first]) == ({held.id}, {deleted_there.id})
+    assert holds(first)[held.id] == "operator"
 
     # The deletion of its duplicate must not condemn the real message.
     restore_all(nodes)
@@ -180,14 +183,56 @@ def restore_all(nodes):
     nodes[0].world.settle(nodes)
 
 
+def test_members_that_sort_at_once_send_a_message_that_both_hold_once(world):
+    first, second = nodes = world.cluster(2)
+    world.mailboxes.defer()
+    sent = second.send_until_final()
+    await_copies(second, [first], 1)
+    backup = back_up(second, "backup")
+    restore(second, backup)
+    wait_for(lambda: holds(first) and not holds(second), "the take-over")
+    restore(second, backup)
+    world.settle(nodes)
+    restore_all(nodes)
+    assert [holds(node) for node in nodes] == [{sent.id: "restore"}] * 2
+
+    assert sort(first, [second]) == (set(), {sent.id})
+    with ThreadPoolExecutor() as pool:
+        (deleted, _), _ = pool.map(sort, nodes, ([second], [first]))
+    assert deleted or sort(first, [second]) == ({sent.id}, set())
+    deliver(world, nodes, [sent])
+
+
+def test_on_a_new_machine_nothing_is_released_without_the_old_events(world):
+    node = world.node()
+    world.mailboxes.defer()
+    deleted, waiting = node.send_until_final(), node.send_until_final()
+    backup = back_up(node, "backup")
+    change(node, "delete", deleted)
+    node.stop()
+    old = (node.folder / "events").rename(world.path / "old-events")
+    shutil.rmtree(node.data / "queue")
+    node.must("store", "restore", backup, "--yes")
+    node.start()
+
+    assert sort(node) == (set(), {deleted.id, waiting.id})
+    assert node.run("queue", "sort", "--yes", "-q", "-", input=old.read_text()).stdout.split() == [deleted.id]
+    assert holds(node) == {deleted.id: "restore", waiting.id: ""}
+
+
 def die_and_return(node, nodes):
     """The others take its mail over."""
     others = [each for each in nodes if each is not node]
     wait_for(lambda: sum(map(copies, nodes)) == sum(map(queued, nodes))
              and not any(each.metric("chappe_messages_without_copy") for each in nodes), "one copy of each message")
-    ids = set(holds(node))
+
+    def taken_over():
+        return sum(event["messages"] for each in others for event in each.events(action="take-over", node=node.name))
+
+    # The others may have the same ids already, so their queues do not show the take-over.
+    expected = taken_over() + len(holds(node))
     node.kill()
-    wait_for(lambda: all(each.sees()[node.name] == "dead" for each in others) and ids <= {*holds(others[0]), *holds(others[1])}, "the take-over")
+    wait_for(lambda: all(each.sees()[node.name] == "dead" for each in others) and taken_over() >= expected, "the take-over")
     wait_for(lambda: not any(each.metric("chappe_copies_held") > queued(other) for each, other in (others, others[::-1])), "the last copy")
     node.start()
     node.world.settle(nodes)

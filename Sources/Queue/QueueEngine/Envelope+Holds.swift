@@ -11,6 +11,8 @@ extension Envelope {
         package static let failedMilterPrefix = "milter-failure:"
         /// A domain that was removed from `relay.domains` has this prefix and its name.
         package static let removedDomainPrefix = "removed-domain:"
+        /// The owner for a message that cannot be read from the store.
+        package static let damageOwner = "store"
 
         /// The owner: `operator:0`, `listener:inside`, `restore`, `verdict:…`.
         package var by: String

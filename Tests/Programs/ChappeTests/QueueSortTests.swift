@@ -8,6 +8,8 @@ import Testing
 
 @Suite("chappe queue sort")
 struct QueueSortTests {
+    private typealias Verdict = RecoveredMessage.Verdict
+
     private static let id = "01JC938NKRKAY0000003000000"
 
     private static func entry(
@@ -38,18 +40,19 @@ struct QueueSortTests {
 
     private static let deletion = #""deletion","operation":"delete","by":"eve","reason":"spam""#
     private static let hold = #""hold","operation":"hold","by":"eve","reason":"lawsuit""#
+    private static let reception = #"{"kind":"reception","id":"\#(id)"}"# + "\n"
     private static let bounce = #""bounce","rcpt_to":["anna","bob"]"#
 
     @Test("a message is deleted only if each waiting recipient is finished")
     func finished() throws {
         let anna = #""delivery","rcpt_to":["anna"]"#
-        #expect(try Self.message(anna).verdict == .release)
+        #expect(try Self.message(anna).verdict == .release(warning: "it is sent again to 1 recipient"))
         #expect(
             try Self.message(anna, #""delivery","rcpt_to":["bob"]"#).verdict
-                == .delete(reason: "duplicate: already delivered"))
+                == .delete(reason: "already delivered"))
         #expect(
             try Self.message(anna, #""expiration","rcpt_to":["bob"]"#).verdict
-                == .delete(reason: "duplicate: already bounced"))
+                == .delete(reason: "already bounced"))
     }
 
     @Test("a failed message stays if its bounce or its copy in the quarantine may be lost")
@@ -63,32 +66,86 @@ struct QueueSortTests {
                 == .keep(reason: "it failed, and went to the quarantine as Q"))
     }
 
-    @Test("a deletion or a hold keeps the message held, until a release undoes it")
-    func stopped() throws {
-        #expect(try Self.message(Self.deletion).verdict == .keep(reason: "deleted by eve: spam"))
-        #expect(try Self.message(Self.deletion, #""deferral""#).verdict == .release)
-        #expect(try Self.message(Self.hold, #""deferral""#).verdict == .keep(reason: "held by eve: lawsuit"))
-        #expect(try Self.message(Self.hold, #""release","still_held_by":["eve"]"#).verdict != .release)
-        #expect(try Self.message(Self.hold, #""release""#).verdict == .release)
-        #expect(try Self.message(Self.hold, heldBy: ["restore", "eve"]).verdict == .release)
+    @Test("recipients are compared as octets")
+    func equalStrings() throws {
+        var entry = Self.entry()
+        (entry.recipients[0].address, entry.recipients[1].address) = ("j\u{FC}rgen", "ju\u{308}rgen")
+        let events = try Self.message(#""delivery","rcpt_to":["j\#u{FC}rgen"]"#).events
         #expect(
-            try Self.message(#""deletion","operation":"delete","reason":"duplicate: x""#).verdict == .release)
+            RecoveredMessage(entry: entry, events: events).verdict
+                == .release(warning: "it is sent again to 1 recipient"))
     }
 
-    @Test("of two members with the same message, at most one deletes it")
-    func duplicates() {
+    @Test("a deletion or a hold keeps the message held, until an operator's release undoes it")
+    func stopped() throws {
+        let (deleted, held) = (
+            Verdict.keep(reason: "deleted by eve: spam"), Verdict.keep(reason: "held by eve: lawsuit")
+        )
+        #expect(try Self.message(Self.deletion, #""deferral""#).verdict == deleted)
+        #expect(try Self.message(Self.deletion, #""release","reason":"queue sort: x""#).verdict == deleted)
+        #expect(try Self.message(Self.deletion, #""release""#).verdict == .release())
+        #expect(try Self.message(Self.hold, #""release","still_held_by":["eve"]"#).verdict == held)
+        #expect(try Self.message(Self.hold, heldBy: ["restore", "host:pc"]).verdict == held)
+        #expect(try Self.message(Self.hold, #""release""#).verdict == .release())
+        #expect(
+            try Self.message(Self.hold, heldBy: ["restore", "eve"]).verdict
+                == .release(warning: "it stays held by eve"))
+        #expect(
+            try Self.message(#""deletion","operation":"delete","reason":"queue sort: x""#).verdict
+                == .release())
+    }
+
+    @Test("one release does not undo two holds, even if a clock that went back makes it the newest")
+    func clock() throws {
+        #expect(
+            try Self.message(Self.hold, Self.hold, #""release""#).verdict
+                == .keep(reason: "held by eve: lawsuit"))
+    }
+
+    @Test("a message with an erased recipient stays held")
+    func erased() throws {
+        #expect(
+            try Self.message(#""amendment","operation":"erase-recipient""#, #""release""#).verdict
+                == .keep(reason: "a recipient was erased, and the others got a message with a new id"))
+    }
+
+    @Test("of two held copies, one is released and none is deleted")
+    func doubtfulCopies() {
         let ranked = [
-            Self.entry(), Self.entry(waiting: ["anna"]), Self.entry(heldBy: []),
-            Self.entry(heldBy: ["take-over", "eve"]), Self.entry(heldBy: ["eve"]),
+            Self.entry(heldBy: ["restore", "store"]), Self.entry(), Self.entry(),
+            Self.entry(waiting: ["anna"]),
+            Self.entry(heldBy: ["take-over", "eve"]),
         ]
         for (own, entry) in ranked.enumerated() {
-            for (index, var other) in ranked.enumerated() {
-                let verdict = RecoveredMessage(entry: entry, elsewhere: ["mx2": other]).verdict
-                #expect(verdict == (index > own ? .delete(reason: "duplicate: queued on mx2") : .release))
-                other.offeredTo = "0123"
-                #expect(RecoveredMessage(entry: entry, elsewhere: ["mx2": other]).verdict == .release)
+            for (index, other) in ranked.enumerated() where index != own {
+                let message = RecoveredMessage(
+                    entry: entry, member: "mx\(own)", elsewhere: ["mx\(index)": other])
+                let expected: Verdict =
+                    index > own
+                    ? .keep(reason: "it is also held on mx\(index); sort there, and then here again")
+                    : .release(warning: own == 4 ? "it stays held by eve" : nil)
+                #expect(message.verdict == expected)
             }
         }
+    }
+
+    @Test("a copy replaces a message if it is readable, stays on its member, and has the same holds")
+    func replaced() {
+        func verdict(own: [String] = [], other: [String], offeredTo: String? = nil) -> Verdict {
+            var copy = Self.entry(heldBy: other)
+            copy.offeredTo = offeredTo
+            return RecoveredMessage(entry: Self.entry(heldBy: ["restore"] + own), elsewhere: ["mx2": copy])
+                .verdict
+        }
+        #expect(verdict(other: []) == .delete(reason: "queued on mx2"))
+        #expect(verdict(own: ["eve", "store"], other: ["eve"]) == .delete(reason: "queued on mx2"))
+        #expect(verdict(other: ["store"]) == .release())
+        #expect(
+            verdict(other: [], offeredTo: "0123") == .keep(reason: "mx2 is handing it over; sort again later")
+        )
+        #expect(
+            verdict(own: ["eve"], other: [])
+                == .keep(reason: "it is also queued on mx2, and lacks a hold there"))
     }
 
     private func sort(_ file: String, _ options: String...) async throws -> CommandRun {
@@ -106,7 +163,8 @@ struct QueueSortTests {
         let run = try await sort("{\"kind\":\"cut\r\n\(delivery)\r\n")
         #expect(run.errors.contains("skipped 1 damaged line"))
         #expect(
-            run.errors.contains("will not delete 1 duplicate and release 0 messages without confirmation"))
+            run.errors.contains("will not delete 1 duplicate, release 0 messages and keep 0 unclear messages")
+        )
         #expect(run.outcome == .refused)
     }
 
@@ -114,14 +172,25 @@ struct QueueSortTests {
     func savedByOtherPrograms(_ colon: String) async throws {
         let delivery = #"{"kind":"delivery","id":"\#(Self.id)","rcpt_to":["anna","bob"]}"#
         let run = try await sort("\u{FEFF}" + delivery.replacing(":", with: colon), "--dry-run")
-        #expect(run.output.contains("would delete 1 duplicate") && run.errors.isEmpty)
+        #expect(run.output.contains("would delete 1 duplicate") && !run.errors.contains("skipped"))
+    }
+
+    @Test("it shows the period of a file, and keeps a message whose events are not in it")
+    func missingEvents() async throws {
+        let start = #"{"at":"2027-01-02T00:00:00.000+00:00","kind":"lifecycle"}"# + "\n"
+        let takeOver = #"{"at":"2027-01-03T00:00:00.000+00:00","kind":"handover","id":"\#(Self.id)"}"#
+        let run = try await sort(start + takeOver, "--yes")
+        #expect(run.output.contains("keep    the files lack its events") && run.outcome == .partial)
+        #expect(run.errors.contains("events from 2027-01-02") && run.errors.contains(" to 2027-01-03"))
+        #expect(try await sort("", "--yes").errors.contains(": no events"))
+        #expect(try await sort(start + Self.reception, "--dry-run").output.contains("release 1 message"))
     }
 
     @Test("a second release from the quarantine stays held")
     func repeatedRelease() async throws {
         func release(_ copy: String) -> String {
             #"{"kind":"release","id":"Q","operation":"quarantine-release","to":["bob"],"copies":["\#(copy)"]}"#
-                + "\n"
+                + "\n" + Self.reception
         }
         #expect(try await sort(release(Self.id) + release(Self.id), "--dry-run").outcome == .ok)
         #expect(try await sort(release(Self.id + #"","other"#), "--dry-run").outcome == .ok)

@@ -56,7 +56,7 @@ def restore(world: World, nodes: list[Machine]) -> None:
     world.defer("acme")
     delivered, waiting = (world.expect(250, nodes[0], OUTSIDER, recipient) for recipient in (ANNA, BOSS))
     with Page("restore-backup") as page:
-        back_up, check, (stop, put_back, start, status), sort, verify = (page.commands() for _ in range(5))
+        back_up, check, (stop, put_back, start, status), collect, sort, verify = (page.commands() for _ in range(6))
     for node in nodes:
         node.follow(back_up)
         node.must("cp -r /var/lib/chappe/backup/* /srv/backup; rm -r /var/lib/chappe/backup")
@@ -80,9 +80,10 @@ def restore(world: World, nodes: list[Machine]) -> None:
     for node in nodes:
         # It warns of the held mail.
         assert node.attempt(status).returncode in (0, 1), node.attempt(status).stdout
-        node.must("systemctl is-enabled chappe; mkdir others")
-        for other in set(nodes) - {node}:
-            node.write(f"{HOME}/others/{other.name}", other.must("cat /var/log/chappe/events.jsonl"))
+        node.must("systemctl is-enabled chappe; mkdir events")
+        for other in nodes:
+            other.follow(collect)
+            node.write(f"{HOME}/events/{other.name}", other.must("cat $(hostname).jsonl"))
         if node.must("chappe queue ls --held-by restore -q").strip():
             node.follow(sort, "y", on_terminal=True)
         node.follow(verify)

@@ -203,7 +203,7 @@ extension RelayNode: AdminBackend, HealthSource {
                     advice:
                         "releasing it unchecked can send mail twice. List it with `chappe queue ls --held-by \(hold.by)`, "
                         + "and run `chappe queue sort` (\(Runbook.restoreBackup.path)); "
-                        + "`chappe queue release --held-by \(hold.by)` sends all of it"
+                        + "`chappe queue release --held-by \(hold.by)` sends all of it, even what was deleted or held since"
                 ).alerting(.heldMail, about: [hold.by]))
         }
         if let expiry = firstExpiry(warnedAt: status.now.timestamp) {

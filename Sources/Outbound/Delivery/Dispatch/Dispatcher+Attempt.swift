@@ -357,9 +357,10 @@ extension Dispatcher {
         // cannot be removed before the hold is written.
         state.withLock { $0.scheduler.hold(envelope.id) }
         guard var held = (try? seams.store.envelope(envelope.id)) ?? nil, held.hold == nil else { return }
-        held.hold = Envelope.Hold(by: "store", reason: String(reason.printable(limit: 500)), since: now)
+        held.hold = Envelope.Hold(
+            by: Envelope.Hold.damageOwner, reason: String(reason.printable(limit: 500)), since: now)
         var event = Event(.hold, at: now, message: envelope.id)
-        event.add("by", "store")
+        event.add("by", Envelope.Hold.damageOwner)
         event.add("reason", .text(held.hold!.reason))
         let line = event.encoded()
         let changes: [QueueChange] = [

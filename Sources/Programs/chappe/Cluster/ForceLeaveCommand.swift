@@ -99,8 +99,8 @@ struct ForceLeaveCommand: ReportingCommand {
     }
 
     private static func advice(heldAt holders: [String]) -> String {
-        "mail is held on \(holders.joined(separator: ", ")): review it there with `chappe queue ls --held-by take-over`; "
-            + "`chappe queue release --held-by take-over` sends it"
+        "mail is held on \(holders.joined(separator: ", ")): list it there with `chappe queue ls --held-by take-over`, "
+            + "and run `chappe queue sort`; `chappe queue release --held-by take-over` sends all of it"
     }
 
     static func warnings(_ row: MemberRow) -> [String] {

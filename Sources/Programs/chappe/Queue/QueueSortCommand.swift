@@ -8,16 +8,19 @@ struct QueueSortCommand: ReportingCommand {
         commandName: "sort",
         abstract: "Delete the duplicates among the mail that a recovery holds, and release the rest.",
         discussion: """
-            Use it after a restore, a repair or a take-over, on one member at a time. A duplicate was delivered \
-            or bounced, or is queued on another member. A message stays held, and is listed, if it was deleted or \
-            held since, or if its bounce may be lost. The exit code is then 1.
+            Use it after a restore, a repair or a take-over. A duplicate was delivered or bounced, or is queued \
+            on another member. Unclear mail stays held and is listed, and the exit code is then 1. A message is \
+            unclear if the files lack its events, if it was deleted, held or partly erased since, if its bounce may \
+            be lost, if it left the quarantine twice, or if another member must sort it first. Holds of others stay.
             """)
 
     @OptionGroup var node: NodeOptions
     @OptionGroup var form: OutputOptions
 
     @Argument(
-        help: ArgumentHelp("Unpacked event files of all present and former members.", valueName: "file"))
+        help: ArgumentHelp(
+            "Unpacked event files of all present and former members; - for standard input.", valueName: "file"
+        ))
     var files: [String]
 
     @Flag(name: .long, help: "Only show the result; change nothing.")
@@ -29,9 +32,17 @@ struct QueueSortCommand: ReportingCommand {
     struct Row: Encodable {
         enum Action: String, Encodable { case delete, release, keep }
 
+        static let due = "not delivered yet"
+
         let id: String
         let action: Action
         let reason: String
+
+        var needsAttention: Bool { action != .delete && reason != Self.due }
+
+        static func changed(_ id: String) -> Row {
+            Row(id: id, action: .keep, reason: "it has changed meanwhile; sort again")
+        }
     }
 
     private struct Report: Encodable {
@@ -43,20 +54,22 @@ struct QueueSortCommand: ReportingCommand {
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let progress = ProgressLine(on: screen)
         defer { progress.clear() }
-        var held: [QueueEntry] = []
-        var filter = QueueFilter()
-        filter.state = .held
-        try client.listQueue(filter) { if !$0.leadingRecoveryOwners.isEmpty { held.append($0) } }
-        var rows = try plan(held, client, progress, on: screen)
-        progress.clear()
+        var held = try heldMail(client)
+        let extract = try readFiles(about: held, progress, on: screen)
+        var rows = try plan(held, extract, client, progress)
         if !dryRun, rows.contains(where: { $0.action != .keep }) {
-            if !yes { try screen.requireConfirmation(to: Self.summary(of: rows, isDone: false)) }
+            if !yes {
+                try screen.requireConfirmation(to: Self.summary(of: rows, isDone: false))
+                // The answer can take hours.
+                let confirmed = Dictionary(rows.map { ($0.id, $0.action) }) { first, _ in first }
+                held = try heldMail(client).filter { confirmed[$0.id] != nil }
+                rows = try plan(held, extract, client, progress).map {
+                    $0.action == .keep || $0.action == confirmed[$0.id] ? $0 : .changed($0.id)
+                }
+            }
             for (index, entry) in held.enumerated() {
                 progress.show("changed \(Wording.count(index)) of \(Wording.count(held.count, "message"))")
-                if try !carryOut(rows[index], on: entry, client) {
-                    rows[index] = Row(
-                        id: entry.id, action: .keep, reason: "it has changed meanwhile; sort again")
-                }
+                if try !carryOut(rows[index], on: entry, client) { rows[index] = .changed(entry.id) }
             }
             progress.clear()
         }
@@ -66,30 +79,54 @@ struct QueueSortCommand: ReportingCommand {
         return kept.isEmpty ? .ok : .partial
     }
 
-    private func plan(
-        _ held: [QueueEntry], _ client: AdminClient, _ progress: ProgressLine, on screen: Screen
-    ) throws -> [Row] {
+    private func heldMail(_ client: AdminClient) throws -> [QueueEntry] {
+        var (held, filter) = ([QueueEntry](), QueueFilter())
+        filter.state = .held
+        try client.listQueue(filter) { if !$0.leadingRecoveryOwners.isEmpty { held.append($0) } }
+        return held
+    }
+
+    /// Shows the period of each file, because only the operator can tell whether its end is missing.
+    private func readFiles(
+        about held: [QueueEntry], _ progress: ProgressLine, on screen: Screen
+    ) throws -> EventExtract {
         var extract = EventExtract(ids: held.map(\.id))
         for path in files {
-            guard case let skipped = try extract.read(path, progress: progress), skipped > 0 else { continue }
+            let summary = try extract.read(path, progress: progress)
+            let period =
+                summary.period.map { "events from \($0.lowerBound) to \($0.upperBound)" } ?? "no events"
+            let skipped =
+                summary.skipped > 0 ? "; skipped \(Wording.count(summary.skipped, "damaged line"))" : ""
             progress.clear()
-            screen.warn(
-                Table.harmless("chappe: warning: \(path): skipped \(Wording.count(skipped, "damaged line"))"))
+            screen.warn(Table.harmless("\(path): \(period)\(skipped)"))
         }
+        return extract
+    }
+
+    private func plan(
+        _ held: [QueueEntry], _ extract: EventExtract, _ client: AdminClient, _ progress: ProgressLine
+    ) throws -> [Row] {
+        defer { progress.clear() }
         let repeated = extract.repeatedReleases
+        var member: String?
         return try held.enumerated().map { index, entry in
             progress.show("checked \(Wording.count(index)) of \(Wording.count(held.count, "message"))")
             let history = try history(of: entry.id, client)
+            if member == nil, history?.queuedElsewhere != nil {
+                member = try client.get(Routes.members).members.first(where: \.isSelf)?.name
+            }
             var message = RecoveredMessage(
-                entry: entry, events: (extract.events[entry.id] ?? []) + (history?.events ?? []),
-                elsewhere: history?.queuedElsewhere ?? [:], isRepeatedRelease: repeated.contains(entry.id))
+                entry: entry, member: member ?? "",
+                events: (extract.events[entry.id] ?? []) + (history?.events ?? []),
+                elsewhere: history?.queuedElsewhere ?? [:], isInFiles: extract.covered.contains(entry.id),
+                isRepeatedRelease: repeated.contains(entry.id))
             message.hasAllReports = try message.reports.subtracting(extract.finishedReports).allSatisfy {
                 try self.history(of: $0, client).map {
                     $0.entry != nil || $0.events.contains(where: \.endsDelivery)
                 } == true
             }
             return switch message.verdict {
-            case .release: Row(id: entry.id, action: .release, reason: "sorted after a recovery")
+            case .release(let warning): Row(id: entry.id, action: .release, reason: warning ?? Row.due)
             case .delete(let reason): Row(id: entry.id, action: .delete, reason: reason)
             case .keep(let reason): Row(id: entry.id, action: .keep, reason: reason)
             }
@@ -117,7 +154,8 @@ struct QueueSortCommand: ReportingCommand {
         return try owners.prefix(action == .delete ? 1 : owners.count).allSatisfy { owner in
             var filter = QueueFilter()
             (filter.id, filter.heldBy) = (entry.id, owner)
-            let request = QueueChangeRequest(filter: filter, reason: row.reason)
+            let request = QueueChangeRequest(
+                filter: filter, reason: RecoveredMessage.reasonPrefix + row.reason)
             return try client.longRunning.send(request, to: Routes.queueChange(action)).changed == 1
         }
     }
@@ -125,18 +163,20 @@ struct QueueSortCommand: ReportingCommand {
     private func page(_ rows: [Row]) -> [String] {
         guard !rows.isEmpty else { return ["no message is held by a recovery"] }
         var table = Table([("ID", .left), ("ACTION", .left), ("REASON", .left)])
-        let shown = rows.filter { $0.action == .keep || form.output == .wide }
+        let shown = rows.filter { $0.needsAttention || form.output == .wide }
         for row in shown { table.add([row.id, row.action.rawValue, row.reason]) }
-        let kept = rows.count { $0.action == .keep }
-        let rest =
-            "; \(Wording.count(kept)) still held: decide with `chappe queue release ID` or `chappe queue delete ID`"
+        let advice = "decide about kept mail with `chappe queue release ID` or `chappe queue delete ID`"
         return (shown.isEmpty ? [] : form.lines(table))
-            + [(dryRun ? "would " : "") + Self.summary(of: rows, isDone: !dryRun) + (kept > 0 ? rest : "")]
+            + [(dryRun ? "would " : "") + Self.summary(of: rows, isDone: !dryRun)]
+            + (rows.contains { $0.action == .keep } ? [advice] : [])
     }
 
     private static func summary(of rows: [Row], isDone: Bool) -> String {
-        let (deleted, released) = (rows.count { $0.action == .delete }, rows.count { $0.action == .release })
-        return "\(isDone ? "deleted" : "delete") \(Wording.count(deleted, "duplicate")) "
-            + "and \(isDone ? "released" : "release") \(Wording.count(released, "message"))"
+        func count(_ action: Row.Action, _ noun: String) -> String {
+            Wording.count(rows.count { $0.action == action }, noun)
+        }
+        let (delete, release, keep) = isDone ? ("deleted", "released", "kept") : ("delete", "release", "keep")
+        return "\(delete) \(count(.delete, "duplicate")), \(release) \(count(.release, "message")) "
+            + "and \(keep) \(count(.keep, "unclear message"))"
     }
 }

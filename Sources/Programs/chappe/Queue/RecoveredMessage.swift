@@ -3,21 +3,25 @@ import QueueEngine
 
 /// A message that a recovery holds, and what is known about it. It may be out of date, or a duplicate.
 struct RecoveredMessage {
-    /// Only proof leads to a deletion. After any other sign that the message was stopped, an operator decides.
+    /// A deletion and a release both need evidence. Without it, an operator decides.
     enum Verdict: Equatable {
-        case release
+        case release(warning: String? = nil)
         case delete(reason: String)
         case keep(reason: String)
     }
 
-    /// Begins the reason of each deletion. A later sorting ignores these, because they say nothing about other copies.
-    static let duplicatePrefix = "duplicate: "
+    /// Begins the reason of each change. A later sorting ignores these, because no person has decided them.
+    static let reasonPrefix = "queue sort: "
 
     let entry: QueueEntry
+    /// This node's name. It decides between equal copies.
+    var member = ""
     /// From all members, in any order. Some may be repeated.
     var events: [EventRecord] = []
     /// The same message in the queues of other members, by their names.
     var elsewhere: [String: QueueEntry] = [:]
+    /// The event files go back to its reception or to an attempt.
+    var isInFiles = true
     /// Each report about it is finished, or still queued.
     var hasAllReports = true
     /// It is one of several releases of a quarantined message to the same recipient.
@@ -28,72 +32,101 @@ struct RecoveredMessage {
 
     var verdict: Verdict {
         let undelivered = entry.waiting.subtracting(recipients(in: events(of: "delivery")))
-        if undelivered.isEmpty { return duplicate("already delivered") }
-        if let member = elsewhere.filter({ $1.replaces(entry) }).keys.min() {
-            return duplicate("queued on \(member)")
-        }
+        if undelivered.isEmpty { return .delete(reason: "already delivered") }
+        if let verdictByCopies { return verdictByCopies }
         let failed = undelivered.intersection(recipients(in: events(of: "bounce", "expiration")))
         if !failed.isEmpty, !hasAllReports { return .keep(reason: "it failed, but the bounce may be lost") }
         if let move = events(of: "hold").first(where: { $0.operation == "quarantine" }), !failed.isEmpty {
             return .keep(reason: "it failed, and went to the quarantine as \(move.text("copies"))")
         }
-        if failed == undelivered { return duplicate("already bounced") }
+        if failed == undelivered { return .delete(reason: "already bounced") }
         if let stop { return .keep(reason: stop) }
-        return isRepeatedRelease
-            ? .keep(reason: "it was released from the quarantine more than once") : .release
+        if isRepeatedRelease { return .keep(reason: "it was released from the quarantine more than once") }
+        guard isInFiles else { return .keep(reason: "the files lack its events, so it may be delivered") }
+        if let owner = entry.otherOwners.first {
+            return .release(warning: "it stays held by \(Caller.displayName(of: owner))")
+        }
+        let again = entry.waiting.count - undelivered.count
+        return .release(warning: again > 0 ? "it is sent again to \(Wording.count(again, "recipient"))" : nil)
     }
 
-    /// A deletion or a hold that nothing has undone. A deletion may have been meant for another copy.
+    /// † Only a copy that no recovery holds replaces this one. No sorting deletes such a copy, so one always remains.
+    private var verdictByCopies: Verdict? {
+        let others = elsewhere.filter { $0.value.isReadable }.sorted { $0.key < $1.key }
+        if let (name, other) = others.first(where: { $1.offeredTo == nil && !$1.isDoubtful }) {
+            let lacks = entry.otherOwners.contains {
+                $0 != Envelope.Hold.damageOwner && !other.owners.contains($0)
+            }
+            return lacks
+                ? .keep(reason: "it is also queued on \(name), and lacks a hold there")
+                : .delete(reason: "queued on \(name)")
+        }
+        if let (name, _) = others.first(where: { $1.offeredTo != nil }) {
+            return .keep(reason: "\(name) is handing it over; sort again later")
+        }
+        return others.first { $1.rank(on: $0) > entry.rank(on: member) }.map {
+            .keep(reason: "it is also held on \($0.key); sort there, and then here again")
+        }
+    }
+
+    /// A deletion, an erasure or a hold that nothing has undone. A deletion may have been meant for another copy.
     private var stop: String? {
-        let releases = events(of: "release").filter { $0.fields["still_held_by"] == nil }
-        let deletions = events(of: "deletion").filter {
-            $0.operation == "delete" && !$0.text("reason").hasPrefix(Self.duplicatePrefix)
+        if events(of: "amendment").contains(where: { $0.operation == "erase-recipient" }) {
+            return "a recipient was erased, and the others got a message with a new id"
         }
-        if let deletion = deletions.last(after: releases + events(of: "deferral")) {
-            return "deleted by \(deletion.author)"
+        let releases = events(of: "release").filter { !$0.isBySorting }
+        let deletions = events(of: "deletion").filter { $0.operation == "delete" && !$0.isBySorting }
+        if let deletion = deletions.last(notUndoneBy: releases) { return "deleted by \(deletion.author)" }
+        let holds = Dictionary(grouping: events(of: "hold").filter { $0.operation == "hold" }) {
+            $0.text("by")
         }
-        let holds = events(of: "hold").filter {
-            $0.operation == "hold" && !Envelope.Hold.recoveryOwners.contains($0.text("by"))
+        for (owner, holds) in holds.sorted(by: { $0.key < $1.key })
+        where !Envelope.Hold.recoveryOwners.contains(owner) && !entry.owners.contains(owner) {
+            let ends = releases.filter { !$0.list("still_held_by").contains(owner) }
+            if let hold = holds.last(notUndoneBy: ends) { return "held by \(hold.author)" }
         }
-        guard entry.otherOwners.isEmpty, let hold = holds.last(after: releases) else { return nil }
-        return "held by \(hold.author)"
+        return nil
     }
-
-    private func duplicate(_ reason: String) -> Verdict { .delete(reason: Self.duplicatePrefix + reason) }
 
     private func events(of kinds: String...) -> [EventRecord] { events.filter { kinds.contains($0.kind) } }
 
-    private func recipients(in events: [EventRecord]) -> [String] { events.flatMap { $0.list("rcpt_to") } }
+    private func recipients(in events: [EventRecord]) -> [[UInt8]] {
+        events.flatMap { $0.list("rcpt_to") }.map { Array($0.utf8) }
+    }
 }
 
 extension QueueEntry {
     /// The owners of the holds that the next releases remove, as far as they are those of a recovery.
     var leadingRecoveryOwners: [String] { owners.prefix(while: Envelope.Hold.recoveryOwners.contains) }
 
+    fileprivate var owners: [String] { ((hold.map { [$0] } ?? []) + (otherHolds ?? [])).map(\.by) }
     fileprivate var otherOwners: [String] { owners.filter { !Envelope.Hold.recoveryOwners.contains($0) } }
-    fileprivate var waiting: Set<String> { Set(recipients.filter { $0.state == .waiting }.map(\.address)) }
-    private var owners: [String] { ((hold.map { [$0] } ?? []) + (otherHolds ?? [])).map(\.by) }
+    fileprivate var isDoubtful: Bool { otherOwners != owners }
+    fileprivate var isReadable: Bool { !owners.contains(Envelope.Hold.damageOwner) }
 
-    /// † This is a strict order, so two members never both delete their copies. A copy that is being handed over may go away.
-    fileprivate func replaces(_ other: QueueEntry) -> Bool {
-        func rank(_ entry: QueueEntry) -> (Int, Int, Int) {
-            (entry.otherOwners.count, entry.otherOwners == entry.owners ? 1 : 0, -entry.waiting.count)
-        }
-        return offeredTo == nil && rank(self) > rank(other)
+    /// As octets, because equal strings can be different mailboxes.
+    fileprivate var waiting: Set<[UInt8]> {
+        Set(recipients.filter { $0.state == .waiting }.map { Array($0.address.utf8) })
+    }
+
+    /// Of several doubtful copies, only the highest is released.
+    fileprivate func rank(on member: String) -> (Int, Int, Int, String) {
+        (isReadable ? 1 : 0, otherOwners.count, -waiting.count, member)
     }
 }
 
 extension EventRecord {
     fileprivate var operation: String { text("operation") }
+    fileprivate var isBySorting: Bool { text("reason").hasPrefix(RecoveredMessage.reasonPrefix) }
     fileprivate var author: String { "\(Caller.displayName(of: text("by"))): \(text("reason"))" }
     fileprivate func text(_ name: String) -> String { fields[name]?.description ?? "" }
 }
 
 extension [EventRecord] {
-    /// The newest event, unless one of the others is newer.
-    fileprivate func last(after others: [EventRecord]) -> EventRecord? {
-        guard let time = compactMap(\.at).max(), !others.compactMap(\.at).contains(where: { $0 > time })
-        else {
+    /// The newest event, unless a release is newer. A clock can go back, so there must also be a release for each event.
+    fileprivate func last(notUndoneBy releases: [EventRecord]) -> EventRecord? {
+        let (times, ends) = (Set(compactMap(\.at)), Set(releases.compactMap(\.at)))
+        guard let time = times.max(), ends.count < times.count || ends.allSatisfy({ $0 <= time }) else {
             return nil
         }
         return first { $0.at == time }
