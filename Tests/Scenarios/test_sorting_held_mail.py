@@ -12,10 +12,10 @@ from test_restored_state import hold
 
 
 def sort(node, others=()):
-    """Returns the ids that it has deleted, and those that it has kept."""
+    """Returns the ids that it has deleted, and those that it has kept or postponed."""
     done = node.run("queue", "sort", "--yes", "-o", "jsonl", *(each.folder / "events" for each in (node, *others)))
     rows = [json.loads(line) for line in done.stdout.splitlines()]
-    deleted, kept = ({row["id"] for row in rows if row["action"] == action} for action in ("delete", "keep"))
+    deleted, kept = ({row["id"] for row in rows if row["action"] in actions} for actions in (["delete"], ["keep", "postpone"]))
     assert done.returncode == bool(kept), done
     return deleted, kept
 
@@ -64,7 +64,7 @@ def test_only_mail_without_a_waiting_recipient_is_deleted_and_a_new_hold_stays(w
     deliver(world, [node], [waiting])
 
 
-def test_a_deletion_that_was_undone_does_not_count_again(world):
+def test_deleted_mail_stays_held_until_an_operator_decides(world):
     node = world.node()
     world.mailboxes.defer()
     wanted, unwanted = node.send_until_final(), node.send_until_final()
@@ -76,7 +76,8 @@ def test_a_deletion_that_was_undone_does_not_count_again(world):
     second = back_up(node, "second")
     change(node, "delete", unwanted)
     restore(node, second)
-    assert sort(node) == (set(), {unwanted.id})
+    assert sort(node) == (set(), {wanted.id, unwanted.id})
+    change(node, "release", wanted)
     change(node, "delete", unwanted)
     deliver(world, [node], [wanted])
 
@@ -95,6 +96,19 @@ def test_after_a_lost_disk_mail_that_was_held_or_has_lost_its_bounce_stays_held(
 
     assert sort(node) == (set(), {held.id, bounced.id})
     assert holds(node) == {held.id: "restore", bounced.id: "restore", waiting.id: ""}
+
+
+def test_bounces_that_wait_without_an_attempt_are_released(world):
+    node = world.node()
+    world.mailboxes.defer()
+    world.remote.close()
+    for _ in range(5):
+        change(node, "bounce", node.send_until_final())
+    wait_for(lambda: len(node.events(kind="dsn")) == 5, "the bounces")
+    restore(node, back_up(node, "backup"))
+
+    assert sort(node) == (set(), set())
+    assert list(holds(node).values()) == [""] * 5
 
 
 def test_a_message_that_has_come_back_by_a_take_over_is_kept(world):
@@ -196,7 +210,7 @@ def test_members_that_sort_at_once_send_a_message_that_both_hold_once(world):
     restore_all(nodes)
     assert [holds(node) for node in nodes] == [{sent.id: "restore"}] * 2
 
-    assert sort(first, [second]) == (set(), {sent.id})
+    assert "postponed 1 message" in first.run("queue", "sort", second.folder / "events").stdout
     with ThreadPoolExecutor() as pool:
         (deleted, _), _ = pool.map(sort, nodes, ([second], [first]))
     assert deleted or sort(first, [second]) == ({sent.id}, set())

@@ -76,23 +76,33 @@ struct QueueSortTests {
                 == .release(warning: "it is sent again to 1 recipient"))
     }
 
-    @Test("a deletion or a hold keeps the message held, until an operator's release undoes it")
-    func stopped() throws {
-        let (deleted, held) = (
-            Verdict.keep(reason: "deleted by eve: spam"), Verdict.keep(reason: "held by eve: lawsuit")
-        )
-        #expect(try Self.message(Self.deletion, #""deferral""#).verdict == deleted)
-        #expect(try Self.message(Self.deletion, #""release","reason":"queue sort: x""#).verdict == deleted)
-        #expect(try Self.message(Self.deletion, #""release""#).verdict == .release())
-        #expect(try Self.message(Self.hold, #""release","still_held_by":["eve"]"#).verdict == held)
-        #expect(try Self.message(Self.hold, heldBy: ["restore", "host:pc"]).verdict == held)
-        #expect(try Self.message(Self.hold, #""release""#).verdict == .release())
-        #expect(
-            try Self.message(Self.hold, heldBy: ["restore", "eve"]).verdict
-                == .release(warning: "it stays held by eve"))
+    @Test("a deletion keeps the message held, unless it was recovered or was that of a duplicate")
+    func deleted() throws {
+        for later in [#""deferral""#, #""release","operation":"release""#] {
+            #expect(try Self.message(Self.deletion, later).verdict == .keep(reason: "deleted by eve: spam"))
+        }
+        #expect(try Self.message(Self.deletion, #""release","operation":"recover""#).verdict == .release())
         #expect(
             try Self.message(#""deletion","operation":"delete","reason":"queue sort: x""#).verdict
                 == .release())
+    }
+
+    @Test("a lost hold keeps the message held, until a release of that hold undoes it")
+    func held() throws {
+        let held = Verdict.keep(reason: "held by eve: lawsuit")
+        for fields in [
+            #""still_held_by":["eve"]"#, #""reason":"queue sort: x""#,
+            #""by":"host:pc","still_held_by":["restore"]"#,
+        ] {
+            #expect(try Self.message(Self.hold, #""release","# + fields).verdict == held)
+        }
+        #expect(try Self.message(Self.hold, heldBy: ["restore", "host:pc"]).verdict == held)
+        for fields in [#""by":"sam""#, #""by":"eve","still_held_by":["restore"]"#] {
+            #expect(try Self.message(Self.hold, #""release","# + fields).verdict == .release())
+        }
+        #expect(
+            try Self.message(Self.hold, #""delivery","rcpt_to":["bob"]"#, heldBy: ["restore", "eve"]).verdict
+                == .release(warning: "it stays held by eve; it is sent again to 1 recipient"))
     }
 
     @Test("one release does not undo two holds, even if a clock that went back makes it the newest")
@@ -102,8 +112,11 @@ struct QueueSortTests {
                 == .keep(reason: "held by eve: lawsuit"))
     }
 
-    @Test("a message with an erased recipient stays held")
-    func erased() throws {
+    @Test("a message stays held if its recipients have moved to another one")
+    func moved() throws {
+        #expect(
+            try Self.message(#""release","copies":["S"]"#).verdict
+                == .keep(reason: "recipients were moved to S"))
         #expect(
             try Self.message(#""amendment","operation":"erase-recipient""#, #""release""#).verdict
                 == .keep(reason: "a recipient was erased, and the others got a message with a new id"))
@@ -122,7 +135,7 @@ struct QueueSortTests {
                     entry: entry, member: "mx\(own)", elsewhere: ["mx\(index)": other])
                 let expected: Verdict =
                     index > own
-                    ? .keep(reason: "it is also held on mx\(index); sort there, and then here again")
+                    ? .postpone(reason: "it is also held on mx\(index)")
                     : .release(warning: own == 4 ? "it stays held by eve" : nil)
                 #expect(message.verdict == expected)
             }
@@ -141,7 +154,7 @@ struct QueueSortTests {
         #expect(verdict(own: ["eve", "store"], other: ["eve"]) == .delete(reason: "queued on mx2"))
         #expect(verdict(other: ["store"]) == .release())
         #expect(
-            verdict(other: [], offeredTo: "0123") == .keep(reason: "mx2 is handing it over; sort again later")
+            verdict(other: [], offeredTo: "0123") == .postpone(reason: "mx2 is handing it over")
         )
         #expect(
             verdict(own: ["eve"], other: [])
@@ -149,8 +162,12 @@ struct QueueSortTests {
     }
 
     private func sort(_ file: String, _ options: String...) async throws -> CommandRun {
+        try await sort(octets: Array(file.utf8), options)
+    }
+
+    private func sort(octets: [UInt8], _ options: [String]) async throws -> CommandRun {
         let path = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
-        try Data(file.utf8).write(to: path)
+        try Data(octets).write(to: path)
         defer { try? FileManager.default.removeItem(at: path) }
         let backend = FakeBackend()
         backend.with { $0.entries = [Self.entry()] }
@@ -161,7 +178,7 @@ struct QueueSortTests {
     func confirmation() async throws {
         let delivery = #"{"kind":"delivery","id":"\#(Self.id)","rcpt_to":["anna","bob"]}"#
         let run = try await sort("{\"kind\":\"cut\r\n\(delivery)\r\n")
-        #expect(run.errors.contains("skipped 1 damaged line"))
+        #expect(run.errors.contains("; 1 damaged line"))
         #expect(
             run.errors.contains("will not delete 1 duplicate, release 0 messages and keep 0 unclear messages")
         )
@@ -172,7 +189,7 @@ struct QueueSortTests {
     func savedByOtherPrograms(_ colon: String) async throws {
         let delivery = #"{"kind":"delivery","id":"\#(Self.id)","rcpt_to":["anna","bob"]}"#
         let run = try await sort("\u{FEFF}" + delivery.replacing(":", with: colon), "--dry-run")
-        #expect(run.output.contains("would delete 1 duplicate") && !run.errors.contains("skipped"))
+        #expect(run.output.contains("would delete 1 duplicate") && !run.errors.contains("damaged"))
     }
 
     @Test("it shows the period of a file, and keeps a message whose events are not in it")
@@ -183,7 +200,26 @@ struct QueueSortTests {
         #expect(run.output.contains("keep    the files lack its events") && run.outcome == .partial)
         #expect(run.errors.contains("events from 2027-01-02") && run.errors.contains(" to 2027-01-03"))
         #expect(try await sort("", "--yes").errors.contains(": no events"))
-        #expect(try await sort(start + Self.reception, "--dry-run").output.contains("release 1 message"))
+        for field in [#""report":"\#(Self.id)""#, #""copies":["\#(Self.id)"]"#] {
+            let made = #"{"at":"2027-01-01T00:00:00.000+00:00","kind":"dsn","id":"other",\#(field)}"#
+            #expect(try await sort(start + made, "--dry-run").output.contains("release 1 message"))
+        }
+    }
+
+    @Test(
+        "it reads an event that follows damage in its line",
+        arguments: ["\0\0\0", #"{"at":"2027-01-01T00:00:00.000+00:00","kind":"hold","id":"other","by":"{"#])
+    func afterDamage(_ damage: String) async throws {
+        let deletion = #"{"at":"2027-01-02T00:00:00.000+00:00","kind":\#(Self.deletion),"id":"\#(Self.id)"}"#
+        let run = try await sort(Self.reception + damage + deletion, "--dry-run")
+        #expect(run.output.contains("deleted by eve") && run.errors.contains("1 damaged line"))
+    }
+
+    @Test("a file with a compressed part is refused")
+    func compressedPart() async throws {
+        let run = try await sort(
+            octets: Array((Self.reception + Self.reception).utf8) + [0x1F, 0x8B, 0x08], ["--yes"])
+        #expect(run.errors.contains("zcat -f") && run.outcome == .refused)
     }
 
     @Test("a second release from the quarantine stays held")

@@ -13,8 +13,9 @@ package struct NodeRecords: Codable, Sendable {
             ids = try await backend.receptions(of: subject).map(\.description)
             return
         }
-        lines = try await backend.ledger(id).map { String(decoding: $0, as: UTF8.self) }
+        // In this order, a delivery that ends meanwhile leaves either the entry or its event.
         entry = try await backend.queueEntry(id)
+        lines = try await backend.ledger(id).map { String(decoding: $0, as: UTF8.self) }
     }
 }
 

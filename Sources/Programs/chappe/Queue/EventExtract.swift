@@ -6,8 +6,8 @@ import Telemetry
 /// What event files say about some messages. The files can be far larger than memory.
 struct EventExtract {
     struct FileSummary {
-        /// Lines that are no events. A full disk can cut a line.
-        var skipped = 0
+        /// Lines of which all or a part is no event.
+        var damaged = 0
         var period: ClosedRange<Moment>?
 
         fileprivate mutating func add(_ time: Moment?) {
@@ -16,10 +16,11 @@ struct EventExtract {
         }
     }
 
-    private static let quarantineRelease = "quarantine-release"
+    private static let eventStart = Array(#"{"at":""#.utf8)
+    private static let gzipStart: [UInt8] = [0x1F, 0x8B, 0x08]
 
     private(set) var events: [String: [EventRecord]]
-    /// The messages whose reception or attempt is in the files. Other events can be from after the recovery.
+    /// The messages whose reception, creation or attempt is in the files. Other events can be from after the recovery.
     private(set) var covered: Set<String> = []
     /// Messages with the null sender whose delivery has ended.
     private(set) var finishedReports: Set<String> = []
@@ -42,21 +43,38 @@ struct EventExtract {
             free(buffer)
             fclose(file)
         }
-        var (count, summary) = (0, FileSummary())
+        var (count, unread, summary) = (0, 0, FileSummary())
+        let otherFile = Complaint(
+            "\(path) is not an event file, with one JSON event per line in UTF-8; "
+                + "if all or a part of it is compressed, unpack it with `zcat -f`")
         while case let length = getline(&buffer, &capacity, file), length > 0, let buffer {
             count += 1
-            if !add(UnsafeRawBufferPointer(start: buffer, count: length), &summary) { summary.skipped += 1 }
+            let line = UnsafeRawBufferPointer(start: buffer, count: length)
+            guard !line.starts(with: Self.gzipStart) else { throw otherFile }
+            let start = Self.startOfLastEvent(in: line)
+            let isEvent = add(UnsafeRawBufferPointer(rebasing: line[start...]), &summary)
+            if !isEvent { unread += 1 }
+            if !isEvent || start > 0 { summary.damaged += 1 }
             if count % 10_000 == 0 {
                 progress.show(Table.harmless("\(path): \(Wording.count(count, "line"))"))
             }
         }
         guard ferror(file) == 0 else { throw failure() }
-        guard summary.skipped * 2 <= count else {
-            throw Complaint(
-                "\(path) is not an event file, with one JSON event per line in UTF-8; "
-                    + "if it is compressed, unpack it with `zcat -f`")
-        }
+        guard unread * 2 <= count else { throw otherFile }
         return summary
+    }
+
+    /// After a full disk or a power cut, an event can follow a cut line or NUL bytes. No text in an event has its start.
+    private static func startOfLastEvent(in line: UnsafeRawBufferPointer) -> Int {
+        var (last, next) = (0, 1)
+        while let base = line.baseAddress, next < line.count,
+            let brace = memchr(base + next, CInt(eventStart[0]), line.count - next)
+        {
+            let index = UnsafeRawPointer(brace) - base
+            if line[index...].starts(with: eventStart) { last = index }
+            next = index + 1
+        }
+        return line[..<last].elementsEqual("\u{FEFF}".utf8) ? 0 : last
     }
 
     /// Returns false if the line is no event.
@@ -70,22 +88,22 @@ struct EventExtract {
         guard let event = try? JSONDecoder().decode(EventRecord.self, from: Data(line)) else { return false }
         summary.add(event.at)
         guard let id = event.id else { return true }
-        if events[id] != nil, event.endsDelivery || ["reception", "deferral"].contains(event.kind) {
-            covered.insert(id)
-        }
+        var ids = event.list("copies") + [event.fields["report"]?.description].compactMap(\.self)
+        if event.endsDelivery || ["reception", "deferral"].contains(event.kind) { ids.append(id) }
+        covered.formUnion(ids.filter { events[$0] != nil })
         if event.kind != "reception" { events[id]?.append(event) }
         if event.endsDelivery, event.fields["from"] == .text("") { finishedReports.insert(id) }
-        guard event.fields["operation"] == .text(Self.quarantineRelease) else { return true }
+        guard event.fields["operation"] == .text("quarantine-release") else { return true }
         for address in event.list("to") { releases[[id, address], default: []].insert(event.list("copies")) }
         return true
     }
 
     /// Decoding is slow. A line is only passed over if it has the form that a node writes.
     private func mayMatter(_ line: UnsafeRawBufferPointer) -> Bool {
-        guard line.starts(with: #"{"at":""#.utf8), EventLine.has(field: "kind", line) else { return true }
+        guard line.starts(with: Self.eventStart), EventLine.has(field: "kind", line) else { return true }
         guard let id = EventLine.value("id", in: line) else { return false }
         return events[id] != nil || EventLine.value("from", in: line) == ""
-            || EventLine.value("operation", in: line) == Self.quarantineRelease
+            || EventLine.has(field: "copies", line) || EventLine.has(field: "report", line)
     }
 }
 

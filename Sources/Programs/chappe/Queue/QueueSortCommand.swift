@@ -9,9 +9,10 @@ struct QueueSortCommand: ReportingCommand {
         abstract: "Delete the duplicates among the mail that a recovery holds, and release the rest.",
         discussion: """
             Use it after a restore, a repair or a take-over. A duplicate was delivered or bounced, or is queued \
-            on another member. Unclear mail stays held and is listed, and the exit code is then 1. A message is \
-            unclear if the files lack its events, if it was deleted, held or partly erased since, if its bounce may \
-            be lost, if it left the quarantine twice, or if another member must sort it first. Holds of others stay.
+            on another member. A message is unclear if the files lack its events, if it was deleted, held, split or \
+            partly erased since, if its bounce may be lost, or if it left the quarantine twice. It is postponed if \
+            another member must sort it first. Unclear and postponed mail stays held and is listed, and the exit \
+            code is then 1. A release removes only the holds of a recovery.
             """)
 
     @OptionGroup var node: NodeOptions
@@ -30,7 +31,7 @@ struct QueueSortCommand: ReportingCommand {
     var yes = false
 
     struct Row: Encodable {
-        enum Action: String, Encodable { case delete, release, keep }
+        enum Action: String, Encodable { case delete, release, keep, postpone }
 
         static let due = "not delivered yet"
 
@@ -38,10 +39,11 @@ struct QueueSortCommand: ReportingCommand {
         let action: Action
         let reason: String
 
+        var staysHeld: Bool { action == .keep || action == .postpone }
         var needsAttention: Bool { action != .delete && reason != Self.due }
 
         static func changed(_ id: String) -> Row {
-            Row(id: id, action: .keep, reason: "it has changed meanwhile; sort again")
+            Row(id: id, action: .postpone, reason: "it has changed meanwhile")
         }
     }
 
@@ -57,14 +59,14 @@ struct QueueSortCommand: ReportingCommand {
         var held = try heldMail(client)
         let extract = try readFiles(about: held, progress, on: screen)
         var rows = try plan(held, extract, client, progress)
-        if !dryRun, rows.contains(where: { $0.action != .keep }) {
+        if !dryRun, !rows.allSatisfy(\.staysHeld) {
             if !yes {
                 try screen.requireConfirmation(to: Self.summary(of: rows, isDone: false))
                 // The answer can take hours.
                 let confirmed = Dictionary(rows.map { ($0.id, $0.action) }) { first, _ in first }
                 held = try heldMail(client).filter { confirmed[$0.id] != nil }
                 rows = try plan(held, extract, client, progress).map {
-                    $0.action == .keep || $0.action == confirmed[$0.id] ? $0 : .changed($0.id)
+                    $0.staysHeld || $0.action == confirmed[$0.id] ? $0 : .changed($0.id)
                 }
             }
             for (index, entry) in held.enumerated() {
@@ -73,7 +75,7 @@ struct QueueSortCommand: ReportingCommand {
             }
             progress.clear()
         }
-        let kept = rows.filter { $0.action == .keep }
+        let kept = rows.filter(\.staysHeld)
         try screen.answer(
             form, Report(dryRun: dryRun, messages: rows), rows: rows, brief: kept.map(\.id), page: page(rows))
         return kept.isEmpty ? .ok : .partial
@@ -95,10 +97,10 @@ struct QueueSortCommand: ReportingCommand {
             let summary = try extract.read(path, progress: progress)
             let period =
                 summary.period.map { "events from \($0.lowerBound) to \($0.upperBound)" } ?? "no events"
-            let skipped =
-                summary.skipped > 0 ? "; skipped \(Wording.count(summary.skipped, "damaged line"))" : ""
+            let damaged =
+                summary.damaged > 0 ? "; \(Wording.count(summary.damaged, "damaged line"))" : ""
             progress.clear()
-            screen.warn(Table.harmless("\(path): \(period)\(skipped)"))
+            screen.warn(Table.harmless("\(path): \(period)\(damaged)"))
         }
         return extract
     }
@@ -129,6 +131,7 @@ struct QueueSortCommand: ReportingCommand {
             case .release(let warning): Row(id: entry.id, action: .release, reason: warning ?? Row.due)
             case .delete(let reason): Row(id: entry.id, action: .delete, reason: reason)
             case .keep(let reason): Row(id: entry.id, action: .keep, reason: reason)
+            case .postpone(let reason): Row(id: entry.id, action: .postpone, reason: reason)
             }
         }
     }
@@ -148,7 +151,7 @@ struct QueueSortCommand: ReportingCommand {
 
     /// Returns false if the message is no longer held as it was.
     private func carryOut(_ row: Row, on entry: QueueEntry, _ client: AdminClient) throws -> Bool {
-        guard row.action != .keep else { return true }
+        guard !row.staysHeld else { return true }
         let action: QueueAction = row.action == .delete ? .delete : .release
         let owners = entry.leadingRecoveryOwners
         return try owners.prefix(action == .delete ? 1 : owners.count).allSatisfy { owner in
@@ -165,10 +168,18 @@ struct QueueSortCommand: ReportingCommand {
         var table = Table([("ID", .left), ("ACTION", .left), ("REASON", .left)])
         let shown = rows.filter { $0.needsAttention || form.output == .wide }
         for row in shown { table.add([row.id, row.action.rawValue, row.reason]) }
-        let advice = "decide about kept mail with `chappe queue release ID` or `chappe queue delete ID`"
-        return (shown.isEmpty ? [] : form.lines(table))
-            + [(dryRun ? "would " : "") + Self.summary(of: rows, isDone: !dryRun)]
-            + (rows.contains { $0.action == .keep } ? [advice] : [])
+        var lines = shown.isEmpty ? [] : form.lines(table)
+        lines.append((dryRun ? "would " : "") + Self.summary(of: rows, isDone: !dryRun))
+        if case let count = rows.count(where: { $0.action == .postpone }), count > 0 {
+            lines.append(
+                "postponed \(Wording.count(count, "message")): do not release or delete this mail; "
+                    + "sort and decide on the other members, and then sort here again")
+        }
+        if rows.contains(where: { $0.action == .keep }) {
+            lines.append(
+                "decide about unclear mail with `chappe queue release ID` or `chappe queue delete ID`")
+        }
+        return lines
     }
 
     private static func summary(of rows: [Row], isDone: Bool) -> String {

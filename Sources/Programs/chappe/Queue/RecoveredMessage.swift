@@ -8,6 +8,8 @@ struct RecoveredMessage {
         case release(warning: String? = nil)
         case delete(reason: String)
         case keep(reason: String)
+        /// Another member's copy must be dealt with first.
+        case postpone(reason: String)
     }
 
     /// Begins the reason of each change. A later sorting ignores these, because no person has decided them.
@@ -20,7 +22,7 @@ struct RecoveredMessage {
     var events: [EventRecord] = []
     /// The same message in the queues of other members, by their names.
     var elsewhere: [String: QueueEntry] = [:]
-    /// The event files go back to its reception or to an attempt.
+    /// The event files go back to its beginning or to an attempt.
     var isInFiles = true
     /// Each report about it is finished, or still queued.
     var hasAllReports = true
@@ -43,11 +45,11 @@ struct RecoveredMessage {
         if let stop { return .keep(reason: stop) }
         if isRepeatedRelease { return .keep(reason: "it was released from the quarantine more than once") }
         guard isInFiles else { return .keep(reason: "the files lack its events, so it may be delivered") }
-        if let owner = entry.otherOwners.first {
-            return .release(warning: "it stays held by \(Caller.displayName(of: owner))")
+        var warnings = entry.otherOwners.map { "it stays held by \(Caller.displayName(of: $0))" }
+        if case let again = entry.waiting.count - undelivered.count, again > 0 {
+            warnings.append("it is sent again to \(Wording.count(again, "recipient"))")
         }
-        let again = entry.waiting.count - undelivered.count
-        return .release(warning: again > 0 ? "it is sent again to \(Wording.count(again, "recipient"))" : nil)
+        return .release(warning: warnings.isEmpty ? nil : warnings.joined(separator: "; "))
     }
 
     /// † Only a copy that no recovery holds replaces this one. No sorting deletes such a copy, so one always remains.
@@ -62,28 +64,34 @@ struct RecoveredMessage {
                 : .delete(reason: "queued on \(name)")
         }
         if let (name, _) = others.first(where: { $1.offeredTo != nil }) {
-            return .keep(reason: "\(name) is handing it over; sort again later")
+            return .postpone(reason: "\(name) is handing it over")
         }
         return others.first { $1.rank(on: $0) > entry.rank(on: member) }.map {
-            .keep(reason: "it is also held on \($0.key); sort there, and then here again")
+            .postpone(reason: "it is also held on \($0.key)")
         }
     }
 
-    /// A deletion, an erasure or a hold that nothing has undone. A deletion may have been meant for another copy.
+    /// What has happened to the message that its stored form does not show. A deletion may have been meant for another copy.
     private var stop: String? {
         if events(of: "amendment").contains(where: { $0.operation == "erase-recipient" }) {
             return "a recipient was erased, and the others got a message with a new id"
         }
         let releases = events(of: "release").filter { !$0.isBySorting }
+        if let split = releases.first(where: { !$0.list("copies").isEmpty }) {
+            return "recipients were moved to \(split.text("copies"))"
+        }
         let deletions = events(of: "deletion").filter { $0.operation == "delete" && !$0.isBySorting }
-        if let deletion = deletions.last(notUndoneBy: releases) { return "deleted by \(deletion.author)" }
+        if let deletion = deletions.last(notUndoneBy: releases.filter { $0.operation == "recover" }) {
+            return "deleted by \(deletion.author)"
+        }
         let holds = Dictionary(grouping: events(of: "hold").filter { $0.operation == "hold" }) {
             $0.text("by")
         }
         for (owner, holds) in holds.sorted(by: { $0.key < $1.key })
         where !Envelope.Hold.recoveryOwners.contains(owner) && !entry.owners.contains(owner) {
-            let ends = releases.filter { !$0.list("still_held_by").contains(owner) }
-            if let hold = holds.last(notUndoneBy: ends) { return "held by \(hold.author)" }
+            if let hold = holds.last(notUndoneBy: releases.filter { $0.endsHold(of: owner) }) {
+                return "held by \(hold.author)"
+            }
         }
         return nil
     }
@@ -120,6 +128,13 @@ extension EventRecord {
     fileprivate var isBySorting: Bool { text("reason").hasPrefix(RecoveredMessage.reasonPrefix) }
     fileprivate var author: String { "\(Caller.displayName(of: text("by"))): \(text("reason"))" }
     fileprivate func text(_ name: String) -> String { fields[name]?.description ?? "" }
+
+    /// A message that a recovery holds may have lost the hold, so another owner's release of it says nothing.
+    fileprivate func endsHold(of owner: String) -> Bool {
+        let remaining = list("still_held_by")
+        return !remaining.contains(owner)
+            && (text("by") == owner || Envelope.Hold.recoveryOwners.isDisjoint(with: remaining))
+    }
 }
 
 extension [EventRecord] {
