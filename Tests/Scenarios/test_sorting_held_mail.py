@@ -43,6 +43,20 @@ def change(node, verb, sent):
     wait_for(lambda: node.run("queue", verb, sent.id, "--reason", "scenario", "--yes").returncode == 0, "the end of the attempt")
 
 
+def queue_on_both(nodes, count):
+    """The first member has taken the messages over, and the second holds them after a restore."""
+    first, second = nodes
+    second.world.mailboxes.defer()
+    sent = [second.send_until_final() for _ in range(count)]
+    await_copies(second, [first], count)
+    backup = back_up(second, "backup")
+    restore(second, backup)
+    wait_for(lambda: len(holds(first)) == count and not holds(second), "the take-over")
+    restore(second, backup)
+    second.world.settle(nodes)
+    return sent
+
+
 def test_only_mail_without_a_waiting_recipient_is_deleted_and_a_new_hold_stays(world):
     world.receiver(HOST, 2526)
     node = world.node(f'{{routes: {{archive.example: {{smarthost: "{HOST}:2526"}}}}, archive: {{all: {{to: all@archive.example}}}}}}')
@@ -137,14 +151,7 @@ def test_a_message_that_has_come_back_by_a_take_over_is_kept(world):
 
 def test_a_leave_names_the_member_whose_duplicates_block_it(world):
     first, second = nodes = world.cluster(2)
-    world.mailboxes.defer()
-    sent = second.send_until_final()
-    await_copies(second, [first], 1)
-    backup = back_up(second, "backup")
-    restore(second, backup)
-    wait_for(lambda: holds(first) and not holds(second), "the take-over")
-    restore(second, backup)
-    world.settle(nodes)
+    (sent,) = queue_on_both(nodes, 1)
 
     first.run("leave", "--no-wait")
     wait_for(lambda: f"refused by {second.name}" in first.run("status").stdout, "the reason")
@@ -157,14 +164,7 @@ def test_a_leave_names_the_member_whose_duplicates_block_it(world):
 
 def test_a_hold_and_a_deletion_by_hand_cost_no_message(world):
     first, second = nodes = world.cluster(2)
-    world.mailboxes.defer()
-    held, deleted_there, deleted_here, plain = all_sent = [second.send_until_final() for _ in range(4)]
-    await_copies(second, [first], len(all_sent))
-    backup = back_up(second, "backup")
-    restore(second, backup)
-    wait_for(lambda: len(holds(first)) == len(all_sent) and not holds(second), "the take-over")
-    restore(second, backup)
-    world.settle(nodes)
+    held, deleted_there, deleted_here, plain = queue_on_both(nodes, 4)
     hold(second, held, "lawsuit")
     change(first, "delete", deleted_there)
     change(second, "delete", deleted_here)
@@ -199,14 +199,7 @@ def restore_all(nodes):
 
 def test_members_that_sort_at_once_send_a_message_that_both_hold_once(world):
     first, second = nodes = world.cluster(2)
-    world.mailboxes.defer()
-    sent = second.send_until_final()
-    await_copies(second, [first], 1)
-    backup = back_up(second, "backup")
-    restore(second, backup)
-    wait_for(lambda: holds(first) and not holds(second), "the take-over")
-    restore(second, backup)
-    world.settle(nodes)
+    (sent,) = queue_on_both(nodes, 1)
     restore_all(nodes)
     assert [holds(node) for node in nodes] == [{sent.id: "restore"}] * 2
 

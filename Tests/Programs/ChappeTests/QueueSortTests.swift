@@ -215,6 +215,17 @@ struct QueueSortTests {
         #expect(run.output.contains("deleted by eve") && run.errors.contains("1 damaged line"))
     }
 
+    @Test("it reads a line just below the limit and what follows it, and refuses a longer one")
+    func longLine() async throws {
+        func file(_ length: Int) -> [UInt8] {
+            Array(#"{"kind":"lifecycle"}\#n"#.utf8) + [UInt8](repeating: 0, count: length)
+                + "\n\(Self.reception)".utf8
+        }
+        let limit = EventExtract.lineOctetsMost
+        #expect(try await sort(octets: file(limit - 1), ["--dry-run"]).output.contains("release 1 message"))
+        #expect(try await sort(octets: file(limit), ["--yes"]).errors.contains("a line has 64 MiB or more"))
+    }
+
     @Test("a file with a compressed part is refused")
     func compressedPart() async throws {
         let run = try await sort(

@@ -16,6 +16,9 @@ struct EventExtract {
         }
     }
 
+    /// Far more than any event, or than the NUL bytes that a power cut leaves.
+    static let lineOctetsMost = 64 << 20
+
     private static let eventStart = Array(#"{"at":""#.utf8)
     private static let gzipStart: [UInt8] = [0x1F, 0x8B, 0x08]
 
@@ -33,38 +36,57 @@ struct EventExtract {
     var repeatedReleases: Set<String> { Set(releases.values.filter { $0.count > 1 }.joined().joined()) }
 
     /// Reads a file, or standard input for `-`.
-    mutating func read(_ path: String, progress: ProgressLine) throws(Complaint) -> FileSummary {
-        func failure() -> Complaint { Complaint("cannot read \(path): \(String(cString: strerror(errno)))") }
-        guard let file = path == "-" ? fdopen(dup(STDIN_FILENO), "r") : fopen(path, "re") else {
-            throw failure()
-        }
-        var (buffer, capacity) = (UnsafeMutablePointer<CChar>?.none, 0)
-        defer {
-            free(buffer)
-            fclose(file)
-        }
+    mutating func read(_ path: String, progress: ProgressLine) throws -> FileSummary {
         var (count, unread, summary) = (0, 0, FileSummary())
         let otherFile = Complaint(
             "\(path) is not an event file, with one JSON event per line in UTF-8; "
                 + "if all or a part of it is compressed, unpack it with `zcat -f`")
-        while case let length = getline(&buffer, &capacity, file), length > 0, let buffer {
-            count += 1
-            let line = UnsafeRawBufferPointer(start: buffer, count: length)
+        try Self.forEachLine(of: path) { line in
             guard !line.starts(with: Self.gzipStart) else { throw otherFile }
             let start = Self.startOfLastEvent(in: line)
             let isEvent = add(UnsafeRawBufferPointer(rebasing: line[start...]), &summary)
+            count += 1
             if !isEvent { unread += 1 }
             if !isEvent || start > 0 { summary.damaged += 1 }
             if count % 10_000 == 0 {
                 progress.show(Table.harmless("\(path): \(Wording.count(count, "line"))"))
             }
         }
-        guard ferror(file) == 0 else { throw failure() }
         guard unread * 2 <= count else { throw otherFile }
         return summary
     }
 
-    /// After a full disk or a power cut, an event can follow a cut line or NUL bytes. No text in an event has its start.
+    /// `getline` would put a line of any length into memory.
+    private static func forEachLine(of path: String, _ body: (UnsafeRawBufferPointer) throws -> Void) throws {
+        func failure() -> Complaint { Complaint("cannot read \(path): \(String(cString: strerror(errno)))") }
+        guard let file = path == "-" ? fdopen(dup(STDIN_FILENO), "r") : fopen(path, "re") else {
+            throw failure()
+        }
+        let buffer = UnsafeMutableRawPointer.allocate(byteCount: lineOctetsMost, alignment: 1)
+        defer {
+            buffer.deallocate()
+            fclose(file)
+        }
+        var end = 0
+        while case let added = fread(buffer + end, 1, min(1 << 20, lineOctetsMost - end), file), added > 0 {
+            var start = 0
+            end += added
+            while let feed = memchr(buffer + start, 0x0A, end - start) {
+                try body(UnsafeRawBufferPointer(start: buffer + start, count: feed - buffer - start))
+                start = feed - buffer + 1
+            }
+            end -= start
+            memmove(buffer, buffer + start, end)
+            guard end < lineOctetsMost else {
+                throw Complaint(
+                    "\(path) is not an event file: a line has \(lineOctetsMost >> 20) MiB or more")
+            }
+        }
+        guard ferror(file) == 0 else { throw failure() }
+        if end > 0 { try body(UnsafeRawBufferPointer(start: buffer, count: end)) }
+    }
+
+    /// After a full disk or a power cut, an event can follow a cut line or NUL bytes. Inside an event, quotation marks are escaped.
     private static func startOfLastEvent(in line: UnsafeRawBufferPointer) -> Int {
         var (last, next) = (0, 1)
         while let base = line.baseAddress, next < line.count,

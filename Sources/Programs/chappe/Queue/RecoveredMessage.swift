@@ -22,7 +22,7 @@ struct RecoveredMessage {
     var events: [EventRecord] = []
     /// The same message in the queues of other members, by their names.
     var elsewhere: [String: QueueEntry] = [:]
-    /// The event files go back to its beginning or to an attempt.
+    /// The event files show its reception, its creation or an attempt.
     var isInFiles = true
     /// Each report about it is finished, or still queued.
     var hasAllReports = true
@@ -44,7 +44,9 @@ struct RecoveredMessage {
         if failed == undelivered { return .delete(reason: "already bounced") }
         if let stop { return .keep(reason: stop) }
         if isRepeatedRelease { return .keep(reason: "it was released from the quarantine more than once") }
-        guard isInFiles else { return .keep(reason: "the files lack its events, so it may be delivered") }
+        guard isInFiles else {
+            return .keep(reason: "the files lack its events, so it may have been delivered")
+        }
         var warnings = entry.otherOwners.map { "it stays held by \(Caller.displayName(of: $0))" }
         if case let again = entry.waiting.count - undelivered.count, again > 0 {
             warnings.append("it is sent again to \(Wording.count(again, "recipient"))")
@@ -71,7 +73,7 @@ struct RecoveredMessage {
         }
     }
 
-    /// What has happened to the message that its stored form does not show. A deletion may have been meant for another copy.
+    /// Why the events forbid a release. A deletion is only reported, because it may have been meant for another copy.
     private var stop: String? {
         if events(of: "amendment").contains(where: { $0.operation == "erase-recipient" }) {
             return "a recipient was erased, and the others got a message with a new id"
@@ -129,7 +131,7 @@ extension EventRecord {
     fileprivate var author: String { "\(Caller.displayName(of: text("by"))): \(text("reason"))" }
     fileprivate func text(_ name: String) -> String { fields[name]?.description ?? "" }
 
-    /// A message that a recovery holds may have lost the hold, so another owner's release of it says nothing.
+    /// A restore can lose the owner's hold. So while a recovery holds the message, only that owner's release counts.
     fileprivate func endsHold(of owner: String) -> Bool {
         let remaining = list("still_held_by")
         return !remaining.contains(owner)
