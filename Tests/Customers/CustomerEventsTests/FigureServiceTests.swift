@@ -53,6 +53,18 @@ struct FigureServiceTests {
         return Dictionary(uniqueKeysWithValues: report.groups.map { ($0.name, $0.figures.sent) })
     }
 
+    /// The total and the tenant are in two sheets, which arrive one after the other.
+    private func waitFor(sent count: Int, on node: FigureService) async throws {
+        var query = FigureQuery(days: [Period(.day, at: now)])
+        query.by = .tenant
+        while case let report = try await node.report(for: query),
+            [report.total.sent] + report.groups.map(\.figures.sent) != [count, count]
+        {
+            try Task.checkCancellation()
+            await Task.yield()
+        }
+    }
+
     @Test("each mailing counts for its own tenant, and a copy of the history counts for nobody")
     func mailings() async throws {
         let node = node(0)
@@ -127,7 +139,8 @@ struct FigureServiceTests {
         try await record(count: 5, on: first)
         await first.countAndBackUp()
         cluster.setAlive(false, member: 0)
-        while try await sent(second).isEmpty, !Task.isCancelled { await Task.yield() }
+        try await waitFor(sent: 5, on: second)
+        #expect(try await sent(second) == ["acme": 5])
         cluster.setAlive(true, member: 2)
         try await third.fetch(from: cluster[1].ownMember.id)
         #expect(try await sent(third) == ["acme": 5])
@@ -144,14 +157,7 @@ struct FigureServiceTests {
         for count in 1...5 {
             try await record(on: first)
             await first.countAndBackUp()
-            // The total and the tenant are in two sheets, which arrive one after the other.
-            var query = FigureQuery(days: [Period(.day, at: now)])
-            query.by = .tenant
-            while case let report = try await second.report(for: query),
-                [report.total.sent] + report.groups.map(\.figures.sent) != [count, count]
-            {
-                try Task.checkCancellation()
-            }
+            try await waitFor(sent: count, on: second)
         }
         #expect(first.sendToAll() == 2)
         let firstCall = try #require(await calls.stream.first { _ in true })
