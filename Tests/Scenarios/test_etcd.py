@@ -3,6 +3,7 @@
 import shutil
 import subprocess
 import threading
+import time
 
 import spaces
 from harness import HOST, wait_for
@@ -113,6 +114,28 @@ def test_a_member_that_was_cut_off_leaves_no_connection_at_the_provider(world):
     world.remote.wait(sent)
     listing = ["ss", "-Htn", "state", "established", "sport", "=", ":25", "dst", owner.host]
     wait_for(lambda: not subprocess.check_output(listing), "the end of the connection")
+
+
+def test_a_connection_that_is_reset_during_a_cut_still_counts_afterwards(world):
+    owner, *holders = nodes = world.cluster(3, "pace: {limits: {default: {connections: 1}}}")
+    await_limits(nodes, "grants")
+    is_asked, may_answer = threading.Event(), threading.Event()
+
+    def answer_late(recipient):
+        is_asked.set()
+        may_answer.wait()
+
+    world.remote.refuse = answer_late
+    sent = send(owner)
+    wait_for(lambda: is_asked.is_set() and any(each.metric("chappe_copies_held") for each in holders), "the attempt and the copy")
+    spaces.run("nft", f"table ip cut {{ chain in {{ type filter hook input priority 0; ip saddr {owner.host} tcp dport 25 drop; }}; }}")
+    cut_at = time.monotonic()
+    world.cut(owner)
+    wait_for(lambda: owner.events(id=sent.id, kind="deferral"), "the reset")
+    spaces.run("nft", "delete table ip cut")
+    world.heal()
+    may_answer.set()
+    assert wait_for(lambda: world.remote.arrivals(sent), "the arrival", 180)[0].at - cut_at >= 60
 
 
 def test_the_quorum_returns_when_all_addresses_change(world):

@@ -11,7 +11,7 @@ package struct Pacer: Sendable {
 
     /// A server may count a connection a little longer than the client has it.
     package static let closingTime = Duration.milliseconds(100)
-    /// If QUIT got no answer, the network may be cut, and the server has the connection until a retransmission arrives.
+    /// If we have stopped waiting for a reply, the network may be cut, and the server has the connection until a retransmission arrives.
     package static let unansweredClosingTime = Duration.seconds(60)
     /// Mail without a share is woken when the shares change. This is only the fallback.
     private static let shareWait = Duration.seconds(600)

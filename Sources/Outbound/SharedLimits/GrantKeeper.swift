@@ -84,7 +84,7 @@ final class GrantKeeper: Sendable {
 
     var isInUse: Bool { session.withLock { $0 != nil } && (insists || seams.dispatcher.hasLimits) }
 
-    /// Cancel it after delivery has ended. It then gives its connections back, unless a QUIT got no answer.
+    /// Cancel it after delivery has ended. It then gives its connections back, unless one has ended without an answer.
     func run() async {
         guard await sessionBegins.wait(until: { session.withLock { $0 != nil } }) else { return }
         await withTaskCancellationHandler {
@@ -120,7 +120,7 @@ final class GrantKeeper: Sendable {
         WorkerThread.nap(Pacer.closingTime)
         // Reports the last messages. Otherwise all reserved tokens would count as used.
         step(&machine, &client, begun: &begun)
-        // After an unanswered QUIT the provider may still have the connection, so its claim must run out by itself.
+        // The provider may still have a connection that has ended without an answer, so its claim must run out by itself.
         guard !seams.dispatcher.pacer.hasSharedConnections(now: seams.clock.now) else {
             return store(lease: "none")
         }

@@ -22,6 +22,7 @@ struct DeliveryFixture {
         resolver: ZoneResolver = .exampleWorld, dialer: ScriptedDialer = ScriptedDialer(),
         executors: [any TaskExecutor] = [], clock: ManualClock = ManualClock(),
         policies: FixedPolicies? = nil, bounces: (any BounceObserver)? = nil,
+        lossOfRight: Flag? = nil,
         _ adjust: (inout DeliverySettings) -> Void = { _ in }
     ) {
         self.clock = clock
@@ -33,6 +34,7 @@ struct DeliveryFixture {
             store: store, resolver: resolver, dialer: dialer, events: events, clock: clock)
         seams.policies = policies
         seams.bounces = bounces
+        if let lossOfRight { seams.hasRight = { _, _ in !lossOfRight.isRaised } }
         dispatcher = Dispatcher(
             settings: settings, seams: seams, executors: executors.isEmpty ? [executor] : executors, seed: 7)
     }

@@ -29,6 +29,7 @@ final class ClientHandler: ConnectionHandler, @unchecked Sendable {
     private let tlsContext: TLSClientContext?
     private let authentication: ClientAuthentication?
     private let usable = Atomic(true)
+    private let abandoned = Atomic(false)
 
     private var session: ClientSession
     private var connection: Connection?
@@ -63,6 +64,8 @@ final class ClientHandler: ConnectionHandler, @unchecked Sendable {
 
     /// Whether the connection may carry another message.
     var isUsable: Bool { usable.load(ordering: .relaxed) }
+
+    var isAbandoned: Bool { abandoned.load(ordering: .relaxed) }
 
     func markUnusable() { usable.store(false, ordering: .relaxed) }
 
@@ -141,8 +144,14 @@ final class ClientHandler: ConnectionHandler, @unchecked Sendable {
 
     func timerFired() {
         timerFires = nil
+        guard isConnected else { return giveUp() }
+        let (mustAbort, now) = (mustAbort, Self.now)
+        if mustAbort || session.deadline.map({ $0 <= now }) == true {
+            abandoned.store(true, ordering: .relaxed)
+        }
         if mustAbort { return abort() }
-        if isConnected { handle(.deadlinePassed) } else { giveUp() }
+        session.handle(.deadlinePassed, now: now, into: &actions)
+        perform()
     }
 
     /// Whether a transaction that has lost its right must end now.

@@ -49,7 +49,7 @@ extension Dispatcher {
                 }
             case .settled: break
             case .newConnection where results.isEmpty && !needsOwnConnection(work, after: reading, session):
-                leave(&session)
+                session.leave()
                 let now = seams.clock.now
                 let worker = session.worker
                 change { state, effects in
@@ -122,6 +122,7 @@ extension Dispatcher {
     }
 
     private func mayRepeat(_ work: Work, _ session: SiteSession) -> Bool {
+        guard seams.hasRight?(work.id, session.poolAddress) != false else { return false }
         guard session.paceKey != nil else { return true }
         let (worker, now) = (session.worker, seams.clock.now)
         return state.withLock { $0.takeRepetition(of: work, worker: worker, now: now) }
@@ -187,7 +188,7 @@ extension Dispatcher {
         if let failure = (content as? StoredContent)?.failure {
             results += unreadable(envelope, "content", failure, indices: batch + pending)
             pending.removeAll()
-            if !outcome.connectionUsable { leave(&session) }
+            if !outcome.connectionUsable { session.leave() }
             return nil
         }
         let refusals = outcome.recipients.compactMap {
@@ -230,7 +231,7 @@ extension Dispatcher {
                 &results, from: results.count - reading.results.count, work, envelope, session)
         }
         if !outcome.connectionUsable {
-            leave(&session)
+            session.leave()
             if reading.next == .settled && !pending.isEmpty {
                 // What was not asked yet goes on over a new connection.
                 session.position = 0
@@ -249,7 +250,7 @@ extension Dispatcher {
         let limit = state.withLock { $0.settings.hostsPerAttempt }
         if hostCount < limit, session.position < session.plan.targets.count {
             if let connection = session.connection, connection.isUsable { await connection.quit() }
-            leave(&session)
+            session.leave()
             if await open(&session) == nil {
                 keepConnection(of: session)
                 return
@@ -270,7 +271,7 @@ extension Dispatcher {
         _ session: inout SiteSession, for pending: inout [Int], _ results: inout [RecipientResult],
         _ cause: HostFailure?, during work: Work? = nil
     ) async -> Bool {
-        leave(&session)
+        session.leave()
         guard let failure = await open(&session) else {
             keepConnection(of: session)
             return true
@@ -283,11 +284,6 @@ extension Dispatcher {
             state.withLock { $0.refusedByAllHosts(session.worker, last, during: work, now: now) }
         }
         return false
-    }
-
-    private func leave(_ session: inout SiteSession) {
-        session.connection?.abort()
-        session.connection = nil
     }
 
     // MARK: The message

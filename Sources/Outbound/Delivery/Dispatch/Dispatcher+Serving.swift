@@ -25,6 +25,8 @@ struct SiteSession {
     /// The next address to dial.
     var position = 0
     var connection: (any ClientConnection)?
+    /// The host may still have a connection that this session has left.
+    private(set) var hasAbandoned = false
     var hostText = ""
     var addressText = ""
     var tlsText: String?
@@ -40,6 +42,13 @@ struct SiteSession {
     /// If a kept connection fails before the content, a new one is tried at once.
     func isKept(now: @autoclosure () -> Timestamp) -> Bool {
         messageCount > 0 || now() - openedAt >= Self.freshLongest
+    }
+
+    /// Resets the connection if it is still open.
+    mutating func leave() {
+        guard let left = connection.take() else { return }
+        left.abort()
+        if left.isAbandoned { hasAbandoned = true }
     }
 
     func place(isReused: Bool) -> AttemptPlace {
@@ -60,8 +69,6 @@ struct SiteSession {
 }
 
 extension Dispatcher {
-    /// A QUIT that takes this long has probably ended by its timeout.
-    private static let quitSlow = Duration.seconds(4)
     private static let riskCheckInterval = Duration.milliseconds(20)
 
     /// One connection from its opening to its end.
@@ -76,12 +83,11 @@ extension Dispatcher {
         var session = SiteSession(
             worker: worker, destination: destination, plan: plan, poolAddress: source.address,
             executor: executor, lane: executor as? any Lane, paceKey: paceKey)
-        var quitAt: Timestamp?
         // Only after QUIT, because the host counts the connection until then.
         defer {
+            session.leave()
             if let paceKey {
-                let now = seams.clock.now
-                let isAnswered = now - (quitAt ?? now) < Self.quitSlow
+                let (isAnswered, now) = (!session.hasAbandoned, seams.clock.now)
                 state.withLock { $0.disconnected(paceKey, isAnswered: isAnswered, now: now) }
             }
         }
@@ -129,12 +135,7 @@ extension Dispatcher {
             handles.release(worker)
             state.closed(worker, now: now, &effects)
         }
-        if let connection = session.connection, connection.isUsable {
-            quitAt = now
-            await connection.quit()
-        } else {
-            session.connection?.abort()
-        }
+        if let connection = session.connection, connection.isUsable { await connection.quit() }
     }
 
     /// The lowest of our limits and the host's MAILMAX (RFC 9422 §4.1); 0 means none.

@@ -271,6 +271,24 @@ struct ClientDialerTests {
         try await server.stop()
     }
 
+    @Test(
+        "a connection is abandoned only if the last reply is missing",
+        arguments: [
+            ("MAIL", "250-unfinished", true), ("QUIT", "221-unfinished", true), ("MAIL", "421 bye", false),
+        ])
+    func abandoned(command: String, reply: String, isAbandoned: Bool) async throws {
+        let server = try await ScriptedServer(.init(offers: [], replies: [(command, reply)]))
+        let impatient = dialer {
+            if reply.hasPrefix("250") { $0.timeouts.command = .milliseconds(50) }
+            $0.timeouts.quit = isAbandoned ? .milliseconds(50) : .seconds(300)
+        }
+        let connection = try await impatient.dial(target(server.port))
+        _ = await connection.send(envelope(), content: ClientContent("x\r\n"))
+        await connection.quit()
+        #expect(connection.isAbandoned == isAbandoned)
+        try await server.stop()
+    }
+
     @Test("lets go of a silent peer as soon as nobody wants the connection any more")
     func cancelled() async throws {
         let server = try await ScriptedServer(.init(isSilent: true))

@@ -142,7 +142,7 @@ private final class ScriptedHandler: ConnectionHandler {
             connection.startTLS(TLSSession(accepting: tls))
         case "QUIT":
             answer(command, "221 bye")
-            connection.close()
+            if !behaviour.replies.contains(where: { $0.command == command }) { connection.close() }
         default: answer(command, "250 ok")
         }
     }

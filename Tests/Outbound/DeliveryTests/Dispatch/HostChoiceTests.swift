@@ -209,6 +209,21 @@ struct HostChoiceTests {
         #expect(fixture.dispatcher.status.counters.deferred == 0)
     }
 
+    @Test("a node that has lost its right to a message tries no further host")
+    func lostRight() async {
+        let isLost = Flag()
+        let dialer = ScriptedDialer(answering: { transaction, _, _ in
+            isLost.raise()
+            return .allLost(transaction, afterDot: false)
+        })
+        let fixture = DeliveryFixture(dialer: dialer, lossOfRight: isLost)
+        await fixture.run {
+            let id = fixture.accept(to: ["a@to.example"])
+            await fixture.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
+        }
+        #expect(dialer.dials.count == 1)
+    }
+
     @Test("what was lost behind the dot is tried later, not elsewhere, and counted")
     func lostBehindDot() async {
         let dialer = ScriptedDialer(answering: { transaction, _, _ in .allLost(transaction, afterDot: true) })
