@@ -11,8 +11,6 @@ package struct Pacer: Sendable {
 
     /// A server may count a connection a little longer than the client has it.
     package static let closingTime = Duration.milliseconds(100)
-    /// If we have stopped waiting for a reply, the network may be cut, and the server has the connection until a retransmission arrives.
-    package static let unansweredClosingTime = Duration.seconds(60)
     /// Mail without a share is woken when the shares change. This is only the fallback.
     private static let shareWait = Duration.seconds(600)
     package static let notePrefix = Array("pace/".utf8)
@@ -155,10 +153,10 @@ package struct Pacer: Sendable {
     }
 
     /// Must follow each `connecting` once, when the socket is closed.
-    package mutating func disconnected(_ key: PaceKey, isAnswered: Bool = true, now: Timestamp) {
+    package mutating func disconnected(_ key: PaceKey, remainsAtHost: Duration = .zero, now: Timestamp) {
         lanes[key]?.connectionCount -= 1
         lanes[key]?.closings.removeAll { $0 <= now }
-        lanes[key]?.closings.append(now + (isAnswered ? Self.closingTime : Self.unansweredClosingTime))
+        lanes[key]?.closings.append(now + max(Self.closingTime, remainsAtHost))
     }
 
     // MARK: Rules

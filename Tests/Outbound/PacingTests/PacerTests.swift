@@ -153,11 +153,11 @@ struct PacerTests {
         #expect(pacer.limits(for: tenant, now: start + .seconds(1800)).rates.isEmpty)
     }
 
-    @Test("a connection whose QUIT got no answer counts for a minute more")
-    func unansweredQuit() {
+    @Test("a closed connection counts while the host may keep it")
+    func remainsAtHost() {
         var pacer = pacer { $0.limits["default"] = PaceLimits(connections: 1) }
         pacer.connecting(key, now: start)
-        pacer.disconnected(key, isAnswered: false, now: start)
+        pacer.disconnected(key, remainsAtHost: .seconds(60), now: start)
         #expect([59, 60].map { pacer.freeConnections(for: key, now: start + .seconds($0)) } == [0, 1])
     }
 

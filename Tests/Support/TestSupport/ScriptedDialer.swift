@@ -95,7 +95,7 @@ final class ScriptedConnection: ClientConnection {
     let target: DialTarget
     let capabilities: PeerCapabilities
     let tls: TLSFacts? = nil
-    let isAbandoned = false
+    let remainsAtHost = Duration.zero
     private let dialer: ScriptedDialer
     private let state = Mutex((isUsable: true, count: 0, isClosed: false))
 

@@ -213,8 +213,8 @@ package protocol ClientConnection: AnyObject, Sendable {
     var tls: TLSFacts? { get }
     /// False once the peer has closed or said 421 while idle.
     var isUsable: Bool { get }
-    /// Whether a timer has ended the connection. If the network is cut, the host misses that and keeps it open.
-    var isAbandoned: Bool { get }
+    /// How long the host may keep the connection after its end. Zero unless a timer has ended it, as during a network cut.
+    var remainsAtHost: Duration { get }
     func send(_ transaction: OutboundTransaction, content: any ContentSource) async -> TransactionOutcome
     /// QUIT, politely, without waiting long.
     func quit() async

@@ -21,6 +21,10 @@ final class ClientHandler: ConnectionHandler, @unchecked Sendable {
     private static let keptBufferOctets = 16_384
     /// How often a slow transaction asks whether it may go on.
     private static let rightCheckInterval = Duration.milliseconds(500)
+    /// After a cut, a retransmission of our FIN or of the host's reply ends the connection there.
+    private static let retransmissionSeconds = 60
+    /// If a reset drops our output, neither side retransmits. The host waits for its timeout (RFC 5321 §4.5.3.2.7).
+    private static let hostTimeoutSeconds = 300
     private static let noAnswer = DialError.notConnected(detail: "no answer within our own time limit")
 
     let lane: EventLoopLane
@@ -29,7 +33,7 @@ final class ClientHandler: ConnectionHandler, @unchecked Sendable {
     private let tlsContext: TLSClientContext?
     private let authentication: ClientAuthentication?
     private let usable = Atomic(true)
-    private let abandoned = Atomic(false)
+    private let remainingSeconds = Atomic(0)
 
     private var session: ClientSession
     private var connection: Connection?
@@ -65,7 +69,7 @@ final class ClientHandler: ConnectionHandler, @unchecked Sendable {
     /// Whether the connection may carry another message.
     var isUsable: Bool { usable.load(ordering: .relaxed) }
 
-    var isAbandoned: Bool { abandoned.load(ordering: .relaxed) }
+    var remainsAtHost: Duration { .seconds(remainingSeconds.load(ordering: .relaxed)) }
 
     func markUnusable() { usable.store(false, ordering: .relaxed) }
 
@@ -147,7 +151,9 @@ final class ClientHandler: ConnectionHandler, @unchecked Sendable {
         guard isConnected else { return giveUp() }
         let (mustAbort, now) = (mustAbort, Self.now)
         if mustAbort || session.deadline.map({ $0 <= now }) == true {
-            abandoned.store(true, ordering: .relaxed)
+            let dropsOutput = connection?.resetsAtClose == true && connection?.hasOutputOnItsWay == true
+            remainingSeconds.store(
+                dropsOutput ? Self.hostTimeoutSeconds : Self.retransmissionSeconds, ordering: .relaxed)
         }
         if mustAbort { return abort() }
         session.handle(.deadlinePassed, now: now, into: &actions)

@@ -22,7 +22,7 @@ package final class SMTPClientConnection: ClientConnection {
     deinit { handler.lane.runLater { [handler] in handler.abort() } }
 
     package var isUsable: Bool { handler.isUsable }
-    package var isAbandoned: Bool { handler.isAbandoned }
+    package var remainsAtHost: Duration { handler.remainsAtHost }
 
     package func send(
         _ transaction: OutboundTransaction, content: any ContentSource

@@ -193,8 +193,8 @@ extension DispatchState {
     }
 
     /// The socket of a counted connection is closed.
-    mutating func disconnected(_ key: PaceKey, isAnswered: Bool = true, now: Timestamp) {
-        pacer.disconnected(key, isAnswered: isAnswered, now: now)
+    mutating func disconnected(_ key: PaceKey, remainsAtHost: Duration = .zero, now: Timestamp) {
+        pacer.disconnected(key, remainsAtHost: remainsAtHost, now: now)
         if let site = firstWaiting(for: key, now: now) { park(site, until: now + Pacer.closingTime) }
     }
 

@@ -25,8 +25,8 @@ struct SiteSession {
     /// The next address to dial.
     var position = 0
     var connection: (any ClientConnection)?
-    /// The host may still have a connection that this session has left.
-    private(set) var hasAbandoned = false
+    /// How long a host may keep a connection that this session has left.
+    private(set) var remainsAtHost = Duration.zero
     var hostText = ""
     var addressText = ""
     var tlsText: String?
@@ -48,7 +48,7 @@ struct SiteSession {
     mutating func leave() {
         guard let left = connection.take() else { return }
         left.abort()
-        if left.isAbandoned { hasAbandoned = true }
+        remainsAtHost = max(remainsAtHost, left.remainsAtHost)
     }
 
     func place(isReused: Bool) -> AttemptPlace {
@@ -87,8 +87,8 @@ extension Dispatcher {
         defer {
             session.leave()
             if let paceKey {
-                let (isAnswered, now) = (!session.hasAbandoned, seams.clock.now)
-                state.withLock { $0.disconnected(paceKey, isAnswered: isAnswered, now: now) }
+                let (remaining, now) = (session.remainsAtHost, seams.clock.now)
+                state.withLock { $0.disconnected(paceKey, remainsAtHost: remaining, now: now) }
             }
         }
         if let failure = await open(&session) {

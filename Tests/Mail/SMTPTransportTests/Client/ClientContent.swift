@@ -7,15 +7,19 @@ final class ClientContent: ContentSource {
 
     private let batches: [[[UInt8]]]
     private let failsAfter: Int?
+    private let hasRight: @Sendable () -> Bool
     private let position = Mutex(0)
 
-    init(_ batches: [[[UInt8]]], failsAfter: Int? = nil) {
+    init(_ batches: [[[UInt8]]], failsAfter: Int? = nil, hasRight: @escaping @Sendable () -> Bool = { true })
+    {
+        self.hasRight = hasRight
         self.batches = batches
         self.failsAfter = failsAfter
     }
 
     convenience init(_ text: String) { self.init([[Array(text.utf8)]]) }
 
+    var mayFinish: Bool { hasRight() }
     var whole: [[UInt8]]? { batches.count == 1 && failsAfter == nil ? batches[0] : nil }
 
     func next() async throws -> [[UInt8]] {

@@ -272,20 +272,32 @@ struct ClientDialerTests {
     }
 
     @Test(
-        "a connection is abandoned only if the last reply is missing",
+        "a connection remains at the host only if the last reply is missing",
         arguments: [
             ("MAIL", "250-unfinished", true), ("QUIT", "221-unfinished", true), ("MAIL", "421 bye", false),
         ])
-    func abandoned(command: String, reply: String, isAbandoned: Bool) async throws {
+    func remainsAtHost(command: String, reply: String, isMissing: Bool) async throws {
         let server = try await ScriptedServer(.init(offers: [], replies: [(command, reply)]))
         let impatient = dialer {
             if reply.hasPrefix("250") { $0.timeouts.command = .milliseconds(50) }
-            $0.timeouts.quit = isAbandoned ? .milliseconds(50) : .seconds(300)
+            $0.timeouts.quit = isMissing ? .milliseconds(50) : .seconds(300)
         }
         let connection = try await impatient.dial(target(server.port))
         _ = await connection.send(envelope(), content: ClientContent("x\r\n"))
         await connection.quit()
-        #expect(connection.isAbandoned == isAbandoned)
+        // An acknowledgement can be late, and then the time is longer.
+        #expect(isMissing ? connection.remainsAtHost >= .seconds(60) : connection.remainsAtHost == .zero)
+        try await server.stop()
+    }
+
+    @Test("if a reset drops output, the connection remains at the host until its timeout")
+    func droppedOutput() async throws {
+        let server = try await ScriptedServer(.init(stopsReadingContent: true))
+        let connection = try await dialer().dial(target(server.port))
+        let batch = [Array(String(repeating: "a line of the body\r\n", count: 1_000_000).utf8)]
+        let content = ClientContent([batch], hasRight: { server.seen.content.isEmpty })
+        _ = await connection.send(envelope(), content: content)
+        #expect(connection.remainsAtHost == .seconds(300))
         try await server.stop()
     }
 

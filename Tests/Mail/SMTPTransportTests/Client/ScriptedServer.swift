@@ -17,6 +17,7 @@ final class ScriptedServer: Sendable {
         var verifier: ScramVerifier?
         /// Says nothing at all.
         var isSilent = false
+        var stopsReadingContent = false
     }
 
     /// What one message arrived as, dots still doubled.
@@ -107,6 +108,7 @@ private final class ScriptedHandler: ConnectionHandler {
                 answer(".", "250 2.0.0 queued")
             } else {
                 keep(line[...])
+                if behaviour.stopsReadingContent { connection.isPaused = true }
             }
             return true
         }
