@@ -78,6 +78,21 @@ struct PaceTests {
         #expect(provider.arrivals.count >= 2 * 600 * 9 / 10)
     }
 
+    @Test("mail waits while the host may keep a closed connection, and then goes on")
+    func remainingConnection() {
+        let provider = Provider { $0.pace.limits["big"] = PaceLimits(connections: 1) }
+        let (driver, key) = (provider.driver, PaceKey(.standard, provider: "big"))
+        driver.state.pacer.connecting(key, now: driver.now)
+        driver.state.disconnected(key, remainsAtHost: .seconds(300), now: driver.now)
+        provider.mail(1, to: "d.example")
+        provider.run(for: .seconds(299))
+        driver.state.pacer.forgetIdle(now: driver.now)
+        #expect(
+            provider.arrivals.isEmpty && driver.state.pacer.freeConnections(for: key, now: driver.now) == 0)
+        provider.run(for: .seconds(3))
+        #expect(provider.arrivals.count == 1)
+    }
+
     @Test("a rate holds in every second, and nine tenths of it are used")
     func rate() {
         let provider = Provider { $0.pace.limits["big"] = PaceLimits(rates: [perSecond]) }
