@@ -81,14 +81,16 @@ final class Outbox: Sendable {
 
     var isEmpty: Bool { waiting.withLock { $0.isEmpty } }
 
-    /// Of the notes that exist at this moment.
-    var keys: some Sequence<[UInt8]> {
+    /// The notes that exist at this moment. A request comes with its value, because the store may not have it yet.
+    var notes: some Sequence<(key: [UInt8], value: [UInt8]?)> {
         waiting.withLock { $0 }.lazy.flatMap { queue, waiting in
-            let formed = waiting.running + Array(waiting.requests)
-            let requests = (Self.requestPrefix, formed.compactMap(\.first))
-            let events = (Self.eventPrefix, Array(formed.joined()) + waiting.events)
-            return [requests, events].lazy.flatMap { prefix, numbers in
-                numbers.lazy.map { Self.key(queue.webhook, $0, under: prefix) }
+            let formed = (waiting.running + Array(waiting.requests)).filter { !$0.isEmpty }
+            let numbers = formed.compactMap(\.first) + Array(formed.joined()) + waiting.events
+            return numbers.enumerated().lazy.map { index, number -> (key: [UInt8], value: [UInt8]?) in
+                guard index < formed.count else { return (Self.key(queue.webhook, number), nil) }
+                return (
+                    Self.key(queue.webhook, number, under: Self.requestPrefix), [UInt8](words: formed[index])
+                )
             }
         }
     }

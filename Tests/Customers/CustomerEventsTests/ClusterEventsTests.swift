@@ -88,6 +88,24 @@ struct ClusterEventsTests {
         #expect(try third.count == 5 && request(of: third) == tried)
     }
 
+    @Test("a new copy has a request that the owner's disk has not written yet")
+    func unwrittenRequest() async throws {
+        let (first, second, third) = (start(0), start(1), start(2))
+        try await record(3, on: first)
+        #expect(second.hasCopies && !third.hasCopies)
+        for index in [1, 2] { cluster.setAlive(false, member: index) }
+        await first.copier.update()
+
+        first.store.stall()
+        let tried = try request(of: first)
+        cluster.setAlive(true, member: 2)
+        await first.copier.update()
+        first.store.proceed()
+        try await record(2, on: first)
+        await lose(0, to: third)
+        #expect(try request(of: third) == tried)
+    }
+
     @Test("a new copy replaces that of a lost holder, which drops its own when it returns")
     func lostHolder() async throws {
         let (first, second, third) = (start(0), start(1), start(2))

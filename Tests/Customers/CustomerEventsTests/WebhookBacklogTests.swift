@@ -77,7 +77,7 @@ struct WebhookBacklogTests {
         let service = try await start(adding: 610)
         async let backlog = service.sendBacklog(of: queue)
         await endpoint.change.wait(atMost: .seconds(600)) { [endpoint] in endpoint.all.count == 2 }
-        #expect(service.outbox.counts == ["/w": 610] && Array(service.outbox.keys).count == 610 + 2)
+        #expect(service.outbox.counts == ["/w": 610] && Array(service.outbox.notes).count == 610 + 2)
         endpoint.status.withLock { $0 = status }
         endpoint.change.changed()
         _ = await backlog

@@ -122,14 +122,14 @@ package final class OutboxCopier: Service {
             try await context.store.commit([.note(key: Self.diskKey, value: disk.bigEndianOctets)])
         }
         copy.withLock { $0 = Copy(holder: holder) }
-        var (keys, changed) = (outbox.keys.makeIterator(), Set<[UInt8]>())
-        while case let some = (0..<Self.notesPerRead).compactMap({ _ in keys.next() }), !some.isEmpty {
+        var (listed, changed) = (outbox.notes.makeIterator(), Set<[UInt8]>())
+        while case let some = (0..<Self.notesPerRead).compactMap({ _ in listed.next() }), !some.isEmpty {
             guard !isStopping.load(ordering: .relaxed) else { throw CancellationError() }
             var notes = takeChanges()
             // The store may still have a note whose removal the holder has got.
             changed.formUnion(notes.keys)
-            for key in some where !changed.contains(key) {
-                if let value = try outbox.note(key) { notes[key] = value }
+            for (key, known) in some where !changed.contains(key) {
+                if let value = try known ?? outbox.note(key) { notes[key] = value }
             }
             try await send(notes)
         }
