@@ -3,7 +3,7 @@ import Testing
 
 @Suite("What one real member shows of another")
 struct OnCallTests {
-    @Test("the first call after a freeze is answered, in both directions")
+    @Test("the first calls after a freeze are answered, in both directions")
     func thaw() async throws {
         try await Threads.run {
             let cluster = try Cluster(2)
@@ -17,6 +17,10 @@ struct OnCallTests {
                     other.get("status").contains("n1 does not answer")
                 }
                 frozen.signal(SIGCONT)
+                // A command starts too slowly to meet the moment in which the links return.
+                for page in (1...30).map({ _ in frozen.get("quarantine") }) {
+                    #expect(page.contains("entries") && !page.contains("n2"), "round \(round): \(page)")
+                }
                 let answer = try frozen.chappe("quarantine", "ls")
                 #expect(answer.code == 0, "round \(round): \(answer.output)")
                 try cluster.agree(on: 2)

@@ -61,7 +61,7 @@ extension Channel {
 
 /// What the transport reports, on its own thread.
 package enum LinkEvent: Sendable, Equatable {
-    /// Frames to this member can leave.
+    /// Frames to this member can leave. After a freeze it can come twice in a row.
     case up(NodeID, Channel)
     case down(NodeID, Channel)
     /// The link was closed because it was idle. The next frame reconnects it.

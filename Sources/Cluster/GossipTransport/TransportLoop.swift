@@ -73,11 +73,11 @@ final class TransportLoop {
             receive(control)
             receive(bulk)
             receiveAtJoinPort()
+            noticeFreeze()
             watch(control)
             watch(bulk)
             let content = mailbox.takeAll()
             for command in content.commands { obey(command) }
-            noticeFreeze()
             for frame in content.control { send(frame, control) }
             for frame in content.bulk { send(frame, bulk) }
             tick()
@@ -124,16 +124,18 @@ final class TransportLoop {
             .compactMap { $0 }
         times += probes.map(\.deadline)
         if let expiry = bulk.waiting.nextTick { times.append(expiry) }
-        if bulk.links.count > 0 { times.append(now + settings.timing.freeze / 4) }
+        if control.links.count + bulk.links.count > 0 { times.append(now + settings.timing.freeze / 4) }
         if !control.missing.isEmpty || !bulk.missing.isEmpty { times.append(now + Self.bindInterval) }
         if let joinPort, joinPort.isUnbound { times.append(now + Self.bindInterval) }
         return times.min()
     }
 
-    /// The thread wakes regularly while there are links on demand, so a long gap means that it could not run.
+    /// The thread wakes regularly while there are links, so a long gap means that it could not run.
     private func noticeFreeze() {
         let now = now()
-        if now - lastAwake >= settings.timing.freeze { perform(bulk.links.thaw(now: now), bulk) }
+        if now - lastAwake >= settings.timing.freeze {
+            for sockets in [control, bulk] { perform(sockets.links.thaw(now: now), sockets) }
+        }
         lastAwake = now
     }
 

@@ -49,6 +49,33 @@ struct OutgoingLinksTests {
         #expect(links.handle(.established(endpoint: "tcp://10.0.0.9:1"), now: .start).isEmpty)
     }
 
+    @Test(
+        "a link that closes after a freeze is reported only if it does not return", arguments: [true, false])
+    func thaw(returns: Bool) {
+        var (links, _) = links()
+        let end = Uptime.start + LinkTiming().heartbeatTimeout
+        connect(&links)
+        #expect(links.thaw(now: .start).isEmpty)
+        #expect(links.handle(.disconnected(endpoint: Self.endpoint, descriptor: 5), now: .start).isEmpty)
+        #expect(links.route(to: Self.anna) == nil && links.nextTick == end)
+        if returns { connect(&links, descriptor: 6) }
+        let down = [OutgoingLinks.Action.tell(.down(Self.anna, .control))]
+        #expect(links.tick(now: end) == (returns ? [] : down))
+        #expect(
+            links.handle(.disconnected(endpoint: Self.endpoint, descriptor: 6), now: end)
+                == (returns ? down : []))
+    }
+
+    @Test("a link that closed after a freeze is reported once when its member goes")
+    func goneAfterThaw() {
+        var (links, _) = links()
+        connect(&links)
+        _ = links.thaw(now: .start)
+        #expect(links.unroutable(Self.anna, now: .start).isEmpty)
+        #expect(links.replace([:], now: .start).contains(.tell(.down(Self.anna, .control))))
+        #expect(links.tick(now: .start + .seconds(60)).isEmpty)
+    }
+
     @Test("the next tick follows the first deadline as links connect, fail and go")
     func nextTick() {
         var (links, _) = links()

@@ -79,6 +79,8 @@ struct OutgoingLinks {
     }
     /// The first deadline of any link. The transport needs it after each frame, and links seldom change.
     private var linksDue: Uptime?
+    /// After a freeze: the links that have closed since, and when they are reported unless they stand again.
+    private var excuse: (closed: Set<NodeID>, end: Uptime)?
     private(set) var connectionCount: UInt64 = 0
 
     init(_ channel: Channel, timing: LinkTiming) {
@@ -162,10 +164,14 @@ struct OutgoingLinks {
         return wants[node] == nil ? .none : .soon
     }
 
-    /// Replaces the links on demand after this process was frozen, without reporting them as down.
+    /// This process was frozen, and the members may have closed its links. That says nothing about the members, so a
+    /// link is not reported as down if it returns soon.
     ///
-    /// The members have closed them, but the library has not seen that yet, and would lose the next frames.
+    /// Links on demand are replaced: the library has not seen their end yet, and would lose the next frames.
     mutating func thaw(now: Uptime) -> [Action] {
+        if !isOnDemand, links.values.contains(where: \.isUp) {
+            excuse = (excuse?.closed ?? [], now + timing.heartbeatTimeout)
+        }
         var actions: [Action] = []
         for node in wants.keys.sorted() where isUp(node) {
             wants[node] = Want(asked: now, used: now)
@@ -225,13 +231,14 @@ struct OutgoingLinks {
             link.hasStood = true
             if !link.isUp { actions.append(.tell(.up(node, channel))) }
             link.isUp = true
+            excuse?.closed.remove(node)
             wants[node]?.isTold = true
             wants[node]?.used = now
         case .disconnected(_, let descriptor):
             guard descriptor == link.descriptor else { break }
             link.descriptor = nil
             if link.isUp {
-                actions.append(.tell(.down(node, channel)))
+                actions += reportLoss(of: node)
                 link.downSince = now
             }
             link.isUp = false
@@ -256,13 +263,22 @@ struct OutgoingLinks {
         guard var link = links[node], link.isUp else { return [] }
         (link.isUp, link.downSince, link.renewal) = (false, now, now + timing.renewal)
         links[node] = link
-        return [.tell(.down(node, channel))]
+        return reportLoss(of: node)
+    }
+
+    private mutating func reportLoss(of node: NodeID) -> [Action] {
+        excuse?.closed.insert(node)
+        return excuse == nil ? [.tell(.down(node, channel))] : []
     }
 
     mutating func tick(now: Uptime) -> [Action] {
         guard let nextTick, nextTick <= now else { return [] }
         var actions: [Action] = []
         tickWants(now: now, &actions)
+        if let (closed, end) = excuse, end <= now {
+            excuse = nil
+            actions += closed.sorted().map { .tell(.down($0, channel)) }
+        }
         for node in links.keys.sorted() {
             guard let link = links[node] else { continue }
             if let turn = turn(link), turn <= now {
@@ -276,7 +292,7 @@ struct OutgoingLinks {
 
     /// When `tick` has something to do.
     var nextTick: Uptime? {
-        wants.values.reduce(linksDue) { Self.earlier($0, due($1)) }
+        wants.values.reduce(Self.earlier(linksDue, excuse?.end)) { Self.earlier($0, due($1)) }
     }
 
     private mutating func updateLinksDue() {
@@ -323,7 +339,8 @@ struct OutgoingLinks {
         guard let link = links.removeValue(forKey: node) else { return }
         nodes[link.connection.endpoint] = nil
         actions.append(.disconnect(endpoint: link.connection.endpoint))
-        if link.isUp, isTold { actions.append(.tell(.down(node, channel))) }
+        let wasExcused = excuse?.closed.remove(node) != nil
+        if link.isUp || wasExcused, isTold { actions.append(.tell(.down(node, channel))) }
     }
 
     private mutating func renew(_ node: NodeID, now: Uptime, _ actions: inout [Action]) {
