@@ -26,8 +26,18 @@ def inject(node):
     return answer.read()
 
 
+def change(node, verb, sent, reason="scenario"):
+    """Repeats the command, because it skips a message during an attempt."""
+    def is_done():
+        done = node.run("queue", verb, sent.id, "--reason", reason, "--yes")
+        assert "no message matches" not in done.stdout, f"{node} has no message to {verb}"
+        return done.returncode == 0
+
+    wait_for(is_done, f"`queue {verb}` on {node}")
+
+
 def hold(node, sent, reason):
-    wait_for(lambda: node.run("queue", "hold", sent.id, "--reason", reason, "--yes").returncode == 0, "the end of the attempt")
+    change(node, "hold", sent, reason)
 
 
 def test_erasures_keys_and_counts_stay_and_newer_recipients_are_deferred(world):

@@ -8,7 +8,7 @@ import pytest
 from harness import HOST, wait_for
 from test_backup import deliver
 from test_copies import await_copies, await_deferral, copies, queue_copied, queued
-from test_restored_state import hold
+from test_restored_state import change, hold
 
 
 def sort(node, others=()):
@@ -39,8 +39,10 @@ def back_up(node, name):
     return node.world.path / name
 
 
-def change(node, verb, sent):
-    wait_for(lambda: node.run("queue", verb, sent.id, "--reason", "scenario", "--yes").returncode == 0, "the end of the attempt")
+def await_drop(node):
+    """Until its holders know that it has dropped what they took over, a restore would drop the messages again."""
+    wait_for(lambda: not holds(node), "the drop of what was taken over")
+    wait_for(lambda: node.name in (node.get("copies?verify=true") or {}).get("members", {}), "the comparison with the holders")
 
 
 def queue_on_both(nodes, count):
@@ -51,7 +53,8 @@ def queue_on_both(nodes, count):
     await_copies(second, [first], count)
     backup = back_up(second, "backup")
     restore(second, backup)
-    wait_for(lambda: len(holds(first)) == count and not holds(second), "the take-over")
+    wait_for(lambda: len(holds(first)) == count, "the take-over")
+    await_drop(second)
     restore(second, backup)
     second.world.settle(nodes)
     return sent
@@ -136,7 +139,8 @@ def test_a_message_that_has_come_back_by_a_take_over_is_kept(world):
         return sent.id in node.run("queue", "ls", "-q").stdout
 
     restore(second, backup)
-    wait_for(lambda: has(first) and not has(second), "the take-over")
+    wait_for(lambda: has(first), "the take-over")
+    await_drop(second)
     second.stop()
     assert "kept 1 dropped message that" in second.must("store", "restore", backup, "--yes")
     second.start()
@@ -243,7 +247,7 @@ def die_and_return(node, nodes):
     wait_for(lambda: not any(each.metric("chappe_copies_held") > queued(other) for each, other in (others, others[::-1])), "the last copy")
     node.start()
     node.world.settle(nodes)
-    wait_for(lambda: not holds(node), "the drop of what was taken over")
+    await_drop(node)
 
 
 @pytest.mark.parametrize("deaths", [[0], [1, 2]], ids=["of the restored node", "of the new owners"])
