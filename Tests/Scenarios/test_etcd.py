@@ -135,6 +135,8 @@ def test_a_connection_that_is_reset_during_a_cut_still_counts_afterwards(world):
     spaces.run("nft", "delete table ip cut")
     world.heal()
     may_answer.set()
+    # If no holder has taken the message over, it would wait minutes for its next attempt.
+    owner.retry()
     assert wait_for(lambda: world.remote.arrivals(sent), "the arrival", 180)[0].at - cut_at >= 60
 
 
