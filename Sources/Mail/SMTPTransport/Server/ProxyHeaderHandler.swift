@@ -6,12 +6,17 @@ final class ProxyHeaderHandler: ConnectionHandler {
     private let connection: Connection
     private let facts: ConnectionFacts
     private let listener: ListenerContext
+    private var arrival: SessionRegistry.Arrival?
     private var input: [UInt8] = []
 
-    init(_ connection: Connection, facts: ConnectionFacts, listener: ListenerContext) {
+    init(
+        _ connection: Connection, facts: ConnectionFacts, listener: ListenerContext,
+        arrival: SessionRegistry.Arrival
+    ) {
         self.connection = connection
         self.facts = facts
         self.listener = listener
+        self.arrival = arrival
     }
 
     func start() {
@@ -21,7 +26,7 @@ final class ProxyHeaderHandler: ConnectionHandler {
 
     func timerFired() { connection.close() }
 
-    func closed(_ reason: CloseReason) {}
+    func closed(_ reason: CloseReason) { arrival = nil }
 
     func received(_ octets: UnsafeRawBufferPointer) {
         input.append(contentsOf: octets)
@@ -34,6 +39,7 @@ final class ProxyHeaderHandler: ConnectionHandler {
             let rest = input[length...]
             listener.start(connection, facts: facts(from: header), hasInput: !rest.isEmpty)
             if !rest.isEmpty { rest.withUnsafeBytes(connection.process) }
+            arrival = nil
         }
     }
 

@@ -22,6 +22,9 @@ package final class SMTPServer: Sendable {
 
     package var sessionCount: Int { registry.count }
 
+    /// Whether an accepted connection still waits for its event loop or its PROXY header.
+    package var hasArrivals: Bool { registry.hasArrivals }
+
     /// Returns a test of whether one of the sessions that are open now is still open.
     package func watchSessions() -> @Sendable () -> Bool { registry.watchPresent() }
 
@@ -35,9 +38,12 @@ package final class SMTPServer: Sendable {
             settings.report(
                 "the listener `\(settings.name)` cannot accept connections, and keeps trying: \(cause)")
         } accepted: { [self] descriptor, client in
-            let lane = lanes.next()
-            if lane.isCurrent { return open(descriptor, from: client, to: local, listener, on: lane) }
-            if !lane.runLater({ self.open(descriptor, from: client, to: local, listener, on: lane) }) {
+            let (lane, arrival) = (lanes.next(), SessionRegistry.Arrival(at: registry))
+            if lane.isCurrent {
+                return open(descriptor, from: client, to: local, listener, on: lane, arrival)
+            }
+            if !lane.runLater({ self.open(descriptor, from: client, to: local, listener, on: lane, arrival) })
+            {
                 close(descriptor)
             }
         }
@@ -47,7 +53,7 @@ package final class SMTPServer: Sendable {
 
     private func open(
         _ descriptor: CInt, from client: SocketAddress, to local: SocketAddress?, _ listener: ListenerContext,
-        on lane: EventLoopLane
+        on lane: EventLoopLane, _ arrival: SessionRegistry.Arrival
     ) {
         let connection = Connection(descriptor, on: lane)
         guard let local = local ?? SocketAddress(localOf: descriptor) else { return connection.close() }
@@ -56,9 +62,9 @@ package final class SMTPServer: Sendable {
             local: local.address, localPort: local.port)
         facts.connectedAt = wallClock?()
         if listener.settings.proxyPeers.contains(client.address) {
-            ProxyHeaderHandler(connection, facts: facts, listener: listener).start()
+            ProxyHeaderHandler(connection, facts: facts, listener: listener, arrival: arrival).start()
         } else {
-            listener.start(connection, facts: facts)
+            withExtendedLifetime(arrival) { listener.start(connection, facts: facts) }
         }
     }
 

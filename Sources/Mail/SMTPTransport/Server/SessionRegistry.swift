@@ -16,7 +16,22 @@ final class SessionRegistry: Sendable {
         var waiters: [CheckedContinuation<Void, Never>] = []
     }
 
+    /// Lives from the `accept` of a connection until its session has begun, or it is closed.
+    final class Arrival: Sendable {
+        private let registry: SessionRegistry
+
+        init(at registry: SessionRegistry) {
+            self.registry = registry
+            registry.arrivals.add(1, ordering: .sequentiallyConsistent)
+        }
+
+        deinit { registry.arrivals.subtract(1, ordering: .sequentiallyConsistent) }
+    }
+
     private let state = Mutex(State())
+    private let arrivals = Atomic(0)
+
+    var hasArrivals: Bool { arrivals.load(ordering: .sequentiallyConsistent) > 0 }
 
     var count: Int { state.withLock { $0.sessions.count } }
 

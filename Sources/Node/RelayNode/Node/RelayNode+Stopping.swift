@@ -53,7 +53,7 @@ extension RelayNode {
         }
         keptSockets.withLock { [handles] in $0 = handles }
         let rest = min(grace, Self.finishTimeLongest)
-        await wait(atMost: rest) { intake.census.total == 0 }
+        await wait(atMost: rest) { !server.hasArrivals && intake.census.total == 0 }
         return rest
     }
 

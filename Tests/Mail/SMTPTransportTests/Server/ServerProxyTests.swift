@@ -3,7 +3,7 @@ import SMTPProtocol
 import SMTPTransport
 import Testing
 
-@Suite("PROXY headers before a session")
+@Suite("PROXY headers before a session", .timeLimit(.minutes(10)))
 struct ServerProxyTests {
     private func server(
         _ peers: String = "127.0.0.0/8", timeout: Duration = .seconds(3_600)
@@ -79,6 +79,18 @@ struct ServerProxyTests {
         #expect(try await client.codes(1) == ["220"])
         #expect(try await client.ask("XCLIENT ADDR=10.0.0.1 LOGIN=anna")?.hasPrefix("500") == true)
         #expect(server.intake.seen.facts.count == 1)
+        await server.stop()
+    }
+
+    @Test("count as arrivals until the session begins or the proxy hangs up", arguments: [true, false])
+    func arrival(sendsHeader: Bool) async throws {
+        let server = try await server()
+        let client = try await server.connect()
+        while !server.server.hasArrivals { try await Task.sleep(for: .milliseconds(1)) }
+        #expect(server.server.sessionCount == 0)
+        if sendsHeader { try await client.send(Self.text) } else { await client.hangUp() }
+        while server.server.hasArrivals { try await Task.sleep(for: .milliseconds(1)) }
+        #expect(server.intake.seen.facts.count == (sendsHeader ? 1 : 0))
         await server.stop()
     }
 
