@@ -49,6 +49,20 @@ def test_mail_leaves_by_the_weights_of_the_cluster_and_avoids_an_unusable_node(w
     first.await_problem("other members send its mail")
 
 
+def test_mail_moves_after_a_start_with_a_clock_that_was_ahead(world):
+    giver, receiver = start(world, 2, {2: 1})
+    receiver.stop()
+    (sent,) = send(giver, 1)
+    giver.stop()
+    giver.set_clock(days=30)
+    giver.start()
+    wait_for(lambda: giver.events(id=sent.id, kind="deferral"), "the end of the message's time")
+    giver.set_clock()
+    receiver.start()
+    wait_for(lambda: giver.retry() or world.remote.arrivals(sent), "the arrival")
+    assert sources(world, [sent]) == {receiver.host: 1}
+
+
 def test_a_kill_during_the_move_loses_nothing(world):
     giver, receiver = start(world, 2, {2: 1})
     wait_for(lambda: "only this node has source addresses for the pool out" in receiver.run("can-stop").stdout, "the warning")

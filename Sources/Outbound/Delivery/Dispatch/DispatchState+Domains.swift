@@ -219,7 +219,7 @@ extension DispatchState {
         _ = suspendBatch(domain, until: until, now: now, &effects)
     }
 
-    /// As `suspend`. Returns the messages of the suspended entries.
+    /// As `suspend`. Returns the messages that may move to another member.
     mutating func suspendBatch(
         _ domain: DomainIndex, until: Timestamp, now: Timestamp, _ effects: inout Effects
     ) -> [QueueID] {
@@ -229,6 +229,9 @@ extension DispatchState {
         if unsharedKey != nil { unshared.domains.insert(domain) }
         for _ in 0..<Self.suspensionBatch {
             guard let slot = scheduler.take(from: domain) else { return ids }
+            // An overdue entry can move too: it stays in the queue if a wrong clock has set its deadline.
+            ids.append(scheduler.id(slot))
+            if let unsharedKey { unshared.add(scheduler.id(slot), .share(unsharedKey), now: now) }
             if scheduler.isOverdue(slot, now: now) {
                 settle(slot, .overdue, now: now, &effects)
                 continue
@@ -239,8 +242,6 @@ extension DispatchState {
                 until + spread * Double.random(in: 0...1, using: &random), scheduler.deadline(slot))
             scheduler.putOff(slot, until: due, failures: scheduler.failures(slot), restsWithSite: true)
             counters.suspended += 1
-            ids.append(scheduler.id(slot))
-            if let unsharedKey { unshared.add(scheduler.id(slot), .share(unsharedKey), now: now) }
         }
         if scheduler.readyCount(of: domain) > 0 { wakeLater(domain) }
         return ids

@@ -126,6 +126,22 @@ struct MovingTests {
         #expect(moving(driver) == [1])
     }
 
+    @Test("mail moves although a clock that was ahead has made it overdue")
+    func overdue() {
+        let driver = driver(hasAddress: false)
+        let envelope = driver.envelope(1, to: ["big.example"], pool: 1)
+        driver.step {
+            driver.state.arrived(
+                envelope, content: [], at: nil, mayDeliver: true, now: driver.now,
+                ahead: .seconds(30 * 86_400), &$0)
+        }
+        settle(driver)
+        driver.settle()
+        #expect(driver.commits.count == 1 && moving(driver).isEmpty)
+        driver.committed(at: 0)
+        #expect(moving(driver) == [1])
+    }
+
     @Test("mail beyond a daily limit moves at most three times, and the members learn of the limit")
     func limited() throws {
         let driver = driver(hasAddress: true) {
