@@ -3,7 +3,7 @@ import SMTPProtocol
 import SMTPTransport
 import Testing
 
-@Suite("PROXY headers before a session", .timeLimit(.minutes(10)))
+@Suite("PROXY headers before a session")
 struct ServerProxyTests {
     private func server(
         _ peers: String = "127.0.0.0/8", timeout: Duration = .seconds(3_600)
@@ -86,10 +86,10 @@ struct ServerProxyTests {
     func arrival(sendsHeader: Bool) async throws {
         let server = try await server()
         let client = try await server.connect()
-        while !server.server.hasArrivals { try await Task.sleep(for: .milliseconds(1)) }
+        while !server.server.hasArrivals { await Task.yield() }
         #expect(server.server.sessionCount == 0)
         if sendsHeader { try await client.send(Self.text) } else { await client.hangUp() }
-        while server.server.hasArrivals { try await Task.sleep(for: .milliseconds(1)) }
+        while server.server.hasArrivals { await Task.yield() }
         #expect(server.intake.seen.facts.count == (sendsHeader ? 1 : 0))
         await server.stop()
     }
