@@ -40,7 +40,7 @@ def back_up(node, name):
 
 
 def await_drop(node):
-    """Until its holders know that it has dropped what they took over, a restore would drop the messages again."""
+    """Also waits until the holders know of the drop. Otherwise the next restore would drop the messages again."""
     wait_for(lambda: not holds(node), "the drop of what was taken over")
     wait_for(lambda: node.name in (node.get("copies?verify=true") or {}).get("members", {}), "the comparison with the holders")
 

@@ -79,7 +79,7 @@ struct OutgoingLinks {
     }
     /// The first deadline of any link. The transport needs it after each frame, and links seldom change.
     private var linksDue: Uptime?
-    /// After a freeze: the links that have closed since, and when they are reported unless they stand again.
+    /// The links that have closed since a freeze. Those that have not reconnected by `end` are reported as down.
     private var excuse: (closed: Set<NodeID>, end: Uptime)?
     private(set) var connectionCount: UInt64 = 0
 
@@ -164,8 +164,8 @@ struct OutgoingLinks {
         return wants[node] == nil ? .none : .soon
     }
 
-    /// This process was frozen, and the members may have closed its links. That says nothing about the members, so a
-    /// link is not reported as down if it returns soon.
+    /// Call it after this process was frozen. The members may have closed its links although they are running, so a
+    /// link that reconnects soon is not reported as down.
     ///
     /// Links on demand are replaced: the library has not seen their end yet, and would lose the next frames.
     mutating func thaw(now: Uptime) -> [Action] {

@@ -229,7 +229,7 @@ extension DispatchState {
         if unsharedKey != nil { unshared.domains.insert(domain) }
         for _ in 0..<Self.suspensionBatch {
             guard let slot = scheduler.take(from: domain) else { return ids }
-            // An overdue entry can move too: it stays in the queue if a wrong clock has set its deadline.
+            // Overdue entries may move too. If a wrong clock has set the deadline, they do not expire.
             ids.append(scheduler.id(slot))
             if let unsharedKey { unshared.add(scheduler.id(slot), .share(unsharedKey), now: now) }
             if scheduler.isOverdue(slot, now: now) {
