@@ -36,6 +36,16 @@ extension DispatchState {
         return shift.size > Self.tolerance ? envelope.shifted(by: shift) : envelope
     }
 
+    /// If the entry is overdue, gives it the times of its redated envelope.
+    ///
+    /// They are later if the clock was ahead when it was scheduled, or if the settings have changed since.
+    mutating func correctOverdue(_ slot: Slot, by envelope: Envelope, now: Timestamp, ahead: Duration) {
+        guard scheduler.isOverdue(slot, now: now) else { return }
+        scheduler.extend(
+            slot, deadline: settings.retry.deadline(of: envelope) - ahead,
+            noticeAt: settings.retry.noticeAt(of: envelope).map { $0 - ahead })
+    }
+
     /// As `redated`, for a message that is read from the store at startup.
     ///
     /// Downtime counts towards the age. More than a year of it is treated as a clock error: the message then

@@ -229,7 +229,7 @@ extension DispatchState {
         if unsharedKey != nil { unshared.domains.insert(domain) }
         for _ in 0..<Self.suspensionBatch {
             guard let slot = scheduler.take(from: domain) else { return ids }
-            // Overdue entries may move too. If a wrong clock has set the deadline, they do not expire.
+            // Overdue entries may move too, because they do not expire while the clock is in doubt.
             ids.append(scheduler.id(slot))
             if let unsharedKey { unshared.add(scheduler.id(slot), .share(unsharedKey), now: now) }
             if scheduler.isOverdue(slot, now: now) {

@@ -122,7 +122,14 @@ extension Dispatcher {
         let failedWithRoute = worker == nil && more.isEmpty
         let results = more.isEmpty ? first.results : first.results + more.flatMap(\.results)
         let (envelope, settlement, isOnly, settings, reportID) = state.withLock { state in
-            let envelope = state.redated(stored, work.slot, ahead: ahead, by: seams.clock.expiry)
+            let clock = seams.clock.expiry
+            let envelope = state.redated(stored, work.slot, ahead: ahead, by: clock)
+            if clock.isTrusted {
+                state.correctOverdue(work.slot, by: envelope, now: now - ahead, ahead: ahead)
+                for part in more {
+                    state.correctOverdue(part.work.slot, by: envelope, now: now - ahead, ahead: ahead)
+                }
+            }
             let routeRestEnd = failedWithRoute ? state.routeRestEnd(of: work.slot, now: now - ahead) : nil
             let settlement = Settlement(
                 of: envelope, results: results, now: now, schedule: state.settings.retry,

@@ -194,6 +194,12 @@ package struct Scheduler: Sendable {
         for entry in ring(of: slot) { table[entry].noticeAt = 0 }
     }
 
+    /// Gives an entry a later deadline, and a new time for its delay notice unless that was sent.
+    package mutating func extend(_ slot: Slot, deadline: Timestamp, noticeAt: Timestamp?) {
+        table[slot].deadline = max(table[slot].deadline, deadline.wholeSecondsUp)
+        if table[slot].noticeAt != 0 { table[slot].noticeAt = noticeAt?.wholeSecondsUp ?? 0 }
+    }
+
     /// New entries for the domain get another index. The caller replaces each old one when it is ready.
     package mutating func retire(_ index: DomainIndex) { domains.retire(index.rawValue) }
 

@@ -113,6 +113,39 @@ struct ClockJumpTests {
         #expect(stored.deadline == nil && stored.delayNotifiedAt == nil)
     }
 
+    @Test(
+        "after a start with a clock that was ahead, the schedule gets the true deadline and notice time",
+        arguments: [1, 30], [true, false])
+    func scheduleIsCorrected(days: Int, isCorrected: Bool) async throws {
+        let fixture = DeliveryFixture(dialer: Self.dialer(Flag()))
+        let content = "x: y\r\n\r\n"
+        let envelope = fixture.envelope(to: ["a@single.example"], content: content)
+        fixture.store.plant(envelope, content: Array(content.utf8))
+        fixture.clock.setWall(ahead: .seconds(days * 86_400))
+        fixture.clock.setTrusted(false)
+        _ = try fixture.dispatcher.rebuild()
+        func terms() throws -> Scheduler.Terms {
+            try #require(
+                fixture.dispatcher.state.withLock { state in
+                    state.scheduler.slots(of: envelope.id).map { state.scheduler.terms(of: $0) }.first
+                })
+        }
+        let early = try terms()
+        if isCorrected {
+            fixture.clock.setWall(ahead: .zero)
+            fixture.clock.setTrusted(true)
+        }
+        await fixture.run {
+            await fixture.wait(upTo: .seconds(3600)) {
+                fixture.store.contents.envelopes[envelope.id]?.recipients[0].progress.attempts != 0
+            }
+            await fixture.idle()
+        }
+        let (later, shift) = (try terms(), Duration.seconds(isCorrected ? days * 86_400 : 0))
+        #expect(later.deadline == early.deadline + shift)
+        #expect(try later.noticeAt == #require(early.noticeAt) + shift)
+    }
+
     @Test("a wait that was dated by a clock that is ahead keeps its length")
     func waitAhead() {
         let fixture = DeliveryFixture()
