@@ -10,6 +10,8 @@ import Timers
 ///
 /// Events that were sent together stay together, also across a restart, so a repeated request has the same id.
 final class Outbox: Sendable {
+    typealias Note = (key: [UInt8], value: [UInt8]?)
+
     /// Any thread may add to a queue, but only one task works on its first request.
     struct Queue: Hashable {
         let webhook: String
@@ -82,16 +84,16 @@ final class Outbox: Sendable {
     var isEmpty: Bool { waiting.withLock { $0.isEmpty } }
 
     /// The notes that exist at this moment. A request comes with its value, because the store may not have it yet.
-    var notes: some Sequence<(key: [UInt8], value: [UInt8]?)> {
+    var notes: some Sequence<Note> {
         waiting.withLock { $0 }.lazy.flatMap { queue, waiting in
             let formed = (waiting.running + Array(waiting.requests)).filter { !$0.isEmpty }
-            let numbers = formed.compactMap(\.first) + Array(formed.joined()) + waiting.events
-            return numbers.enumerated().lazy.map { index, number -> (key: [UInt8], value: [UInt8]?) in
-                guard index < formed.count else { return (Self.key(queue.webhook, number), nil) }
-                return (
-                    Self.key(queue.webhook, number, under: Self.requestPrefix), [UInt8](words: formed[index])
-                )
+            let requests = formed.lazy.map { numbers -> Note in
+                (Self.key(queue.webhook, numbers[0], under: Self.requestPrefix), [UInt8](words: numbers))
             }
+            let events = (Array(formed.joined()) + waiting.events).lazy.map { number -> Note in
+                (Self.key(queue.webhook, number), nil)
+            }
+            return [AnySequence(requests), AnySequence(events)].joined()
         }
     }
 
