@@ -327,7 +327,9 @@ extension OwnerTerm {
     /// Whether a call is due although there is nothing to send.
     func needsCall(hasCopies: Bool, terms: TakeOverTerms, now: Timestamp) -> Bool {
         guard case .answered(let at) = contact, !isHolderBehind, !needsSingleCall else { return true }
-        return hasCopies && at + terms.callInterval <= now
+        // The holder takes nothing over by time until a call has told it the new terms.
+        let hasNewTerms = terms.patience != nil && !record.isTimed
+        return hasCopies && (hasNewTerms || at + terms.callInterval <= now)
             || isAwaitingChange(at: now) && at + .seconds(1) <= now
     }
 }

@@ -193,6 +193,15 @@ struct OwnerTermTests {
         #expect(term.needsCall(hasCopies: false, terms: TakeOverTerms(), now: second(0)))
     }
 
+    @Test("an owner that gets a take-over by time tells the holder of its copies at once")
+    func newTerms() {
+        let terms = TakeOverTerms(patience: .seconds(5))
+        let (untimed, timed) = (OwnerTerm.open(patience: nil), OwnerTerm.open())
+        #expect(untimed.needsCall(hasCopies: true, terms: terms, now: second(0)))
+        #expect(!untimed.needsCall(hasCopies: false, terms: terms, now: second(0)))
+        #expect(!timed.needsCall(hasCopies: true, terms: terms, now: second(0)))
+    }
+
     @Test(
         "in every order of four events, only the holder extends the right, and a voided term never runs again"
     )
