@@ -141,15 +141,20 @@ class Run:
         for node in sorted(steps.down - steps.empty, key=str):
             steps.start(node)
         self.world.mailboxes.resume()
-        if [node.name for node in steps.members] == ["mx2"]:
-            self.advise_until(lambda: steps.working and steps.join(steps.working[0]))
-        if not self.advise_until(lambda: not steps.empty and all(node.is_ready for node in steps.members)):
+        if not self.advise_until(self.complete):
             self.report("stuck", "the advice does not make all members ready")
         if not self.advise_until(lambda: any(promises.add_domain(node, steps.working) for node in steps.working)):
             self.report("stuck", "the advice does not let customers be changed")
         self.work()
         if not self.advise_until(lambda: self.flush() and not promises.lost(steps.working) and not promises.undone(steps.working)):
             self.report_remains()
+
+    def complete(self):
+        """Adds a member if only the one without a source address is left. Returns whether all members are ready."""
+        steps = self.steps
+        if [node.name for node in steps.members] == ["mx2"] and not (steps.working and steps.join(steps.working[0])):
+            return False
+        return not steps.empty and all(node.is_ready for node in steps.members)
 
     def flush(self):
         """Retries all mail. Returns whether the queues were empty."""
