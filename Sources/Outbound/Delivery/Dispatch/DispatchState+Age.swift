@@ -11,7 +11,7 @@ extension DispatchState {
     private static let scheduleLimit = 8
     private static let idleLongest: Duration = .seconds(365 * 86_400)
 
-    /// Keeps a retry schedule for `redated`. Scheduled entries keep their deadline when the settings change.
+    /// Keeps a retry schedule for `redated`. After a change of the settings, an entry keeps its deadline until it is overdue.
     mutating func remember(_ schedule: RetrySchedule) {
         guard !schedules.contains(schedule) else { return }
         schedules.append(schedule)
@@ -36,9 +36,9 @@ extension DispatchState {
         return shift.size > Self.tolerance ? envelope.shifted(by: shift) : envelope
     }
 
-    /// If the entry is overdue, gives it the times of its redated envelope.
+    /// If the entry is overdue, computes its deadline and notice time again. The clock must be trusted.
     ///
-    /// They are later if the clock was ahead when it was scheduled, or if the settings have changed since.
+    /// An entry is overdue too early if the clock was ahead when it was scheduled, or if a setting was raised since.
     mutating func correctOverdue(_ slot: Slot, by envelope: Envelope, now: Timestamp, ahead: Duration) {
         guard scheduler.isOverdue(slot, now: now) else { return }
         scheduler.extend(

@@ -114,7 +114,7 @@ struct ClockJumpTests {
     }
 
     @Test(
-        "after a start with a clock that was ahead, the schedule gets the true deadline and notice time",
+        "times from a clock that was ahead at the start are corrected only once the clock is trusted",
         arguments: [1, 30], [true, false])
     func scheduleIsCorrected(days: Int, isCorrected: Bool) async throws {
         let fixture = DeliveryFixture(dialer: Self.dialer(Flag()))
