@@ -1,7 +1,10 @@
-"""`chappe config apply --restart` with settings that do not work."""
+"""The checks of `chappe config apply --restart`, and settings that do not work."""
+
+import json
+import socket
 
 import yaml
-from harness import HOST, wait_for
+from harness import HOST, PATIENCE, wait_for
 from harness.node import PlainDumper, merged
 
 
@@ -34,6 +37,31 @@ def test_a_setting_that_cannot_work_is_found_before_the_switch(world):
     assert first.get("config/state")["history"] == []
     done = apply(first, f'dns: {{stub-zones: {{corp.example: ["{HOST}"]}}}}')
     assert done.returncode == 0, done
+
+
+def test_a_check_waits_for_its_proposal_and_is_refused_without_one(world):
+    first, _ = world.cluster(2)
+
+    def begin_check(version):
+        client = socket.socket(socket.AF_UNIX)
+        client.settimeout(PATIENCE)
+        client.connect(str(first.socket))
+        body = json.dumps({"schema": 1, "version": version})
+        client.sendall(f"POST /v1/config/try HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Type: application/json\r\n"
+                       f"Content-Length: {len(body)}\r\n\r\n{body}".encode())
+        return client
+
+    def answer(client):
+        with client, client.makefile("rb") as stream:
+            return json.loads(stream.read().partition(b"\r\n\r\n")[2])
+
+    assert apply(first, "").returncode == 0
+    version = versions(first)["mx1"][0]
+    assert apply(first, "relay: {domains: {demo.example: {recipients: [anna, carl]}}}").returncode == 0
+    early, unproposed = begin_check(version), begin_check("0" * 64)
+    first.must("config", "rollback")
+    assert set(answer(early)["members"]) == {"mx1", "mx2"}
+    assert "proposal has not reached it" in answer(unproposed)["unanswered"]["mx2"]
 
 
 def test_a_failure_on_the_second_member_stops_the_change_and_undoes_it(world):

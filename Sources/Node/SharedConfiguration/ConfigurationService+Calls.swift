@@ -23,6 +23,8 @@ extension ConfigurationService {
     )
     /// A member may have to copy and unpack thousands of keys.
     private static let tryTimeout = Duration.seconds(300)
+    /// The request to check a version can arrive before the order that proposes it.
+    private static let proposalWaitLongest = Duration.seconds(10)
     private static let replayTimeLongest = Duration.seconds(100)
     private static let stagedMost = 4
     private static let findingsMost = 200
@@ -93,9 +95,11 @@ extension ConfigurationService {
     // MARK: Checking
 
     private func check(_ version: String) async throws -> ConfigurationReport {
-        guard let proposal = state.withLock({ $0.orders[.proposal] }), proposal.version == version,
-            !proposal.order.isOver(at: context.clock())
-        else { throw CallFailure("the operator's proposal has not reached it") }
+        let isProposed = await newOrders.wait(atMost: Self.proposalWaitLongest) { [self] in
+            guard let proposal = state.withLock({ $0.orders[.proposal] }) else { return false }
+            return proposal.version == version && !proposal.order.isOver(at: context.clock())
+        }
+        guard isProposed else { throw CallFailure("the operator's proposal has not reached it") }
         try await fetch(version)
         var (plan, report) = try await examine(version)
         if let plan, !report.hasErrors, let found = await host?.obstacles(to: plan.configuration),

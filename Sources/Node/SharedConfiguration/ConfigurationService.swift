@@ -69,6 +69,7 @@ package final class ConfigurationService: Service {
     let turn = Slots(1)
     /// The bundle that members are copying.
     let offered = Mutex<(version: String, octets: [UInt8])?>(nil)
+    let newOrders = Condition()
     private let wakeup = Wakeup()
 
     package init(_ context: ServiceContext, shelf: ConfigurationShelf, choice: ConfigurationShelf.Choice) {
@@ -93,6 +94,7 @@ package final class ConfigurationService: Service {
             state.withLock {
                 if new.order.number > $0.orders[new.scope]?.order.number ?? 0 { $0.orders[new.scope] = new }
             }
+            newOrders.changed()
             wakeup.request()
         }
     }
