@@ -43,6 +43,17 @@ def test_all_lose_power_and_one_never_returns(world):
     others[0].must("quarantine", "release", caught.id, "--allow-dangerous")
 
 
+def test_a_new_member_dies_right_after_its_join(world):
+    members = world.cluster(3)
+    world.await_etcd(members)
+    new = world.node()
+    world.join(new, members[0])
+    assert new.get("coordinators")["isAutomatic"]
+    sent = queue_copied(world, new, members)
+    new.wipe()
+    expect_once(world, sent, members)
+
+
 def test_the_mail_of_an_owner_that_outlived_all_others_is_held(world):
     owner, *others = nodes = world.cluster(3)
     world.await_etcd(nodes)

@@ -7,6 +7,7 @@ import Synchronization
 import Timers
 
 /// The exchange of cards over the members' encrypted links. A request is the caller's card, the answer the other's.
+/// A node that has no card yet sends an empty request.
 extension EtcdService {
     private static let call = "etcd.card"
     private static let pause = Duration.milliseconds(500)
@@ -30,11 +31,24 @@ extension EtcdService {
         seams.cluster.allowWitnesses(toCall: Self.call)
         seams.cluster.answer(Self.call) { [weak self] request, member async throws(CallFailure) in
             guard let self, seams.isConfirmed() else { throw CallFailure("it is starting") }
+            guard !request.isEmpty else { return current?.card.octets ?? [] }
             guard let card = EtcdCard(octets: request) else { throw CallFailure("the card is invalid") }
             do {
                 try await onDiskQueue { try self.change { $0.take(card, from: member.id.hex) } }
             } catch { throw CallFailure("\(error)") }
             return current?.card.octets ?? []
+        }
+    }
+
+    /// Call it after a join. Until this node has the cluster's choice, its copies are not taken over by time.
+    package func fetchPolicy() async {
+        guard seams.isConfirmed() else { return }
+        let cards = await send(nil, to: Set(seams.cluster.livingOthers))
+            .compactMapValues { try? $0.get() }.filter { $0.value.policy != nil }
+        guard !cards.isEmpty else { return }
+        // The members send their cards again, and report a failure then.
+        try? await onDiskQueue {
+            try self.change { for (node, card) in cards { $0.take(card, from: node.hex) } }
         }
     }
 
@@ -134,13 +148,15 @@ extension EtcdService {
     }
 
     private func send(
-        _ card: EtcdCard, to members: Set<NodeID>
+        _ card: EtcdCard?, to members: Set<NodeID>
     ) async -> [NodeID: Result<EtcdCard, CallFailure>] {
-        await seams.cluster.call(Self.call, onEach: members, card.octets, timeout: Self.timeout).mapValues {
-            answer in
-            answer.flatMap { octets in
-                EtcdCard(octets: octets).map { .success($0) } ?? .failure(CallFailure("its card is invalid"))
+        await seams.cluster.call(Self.call, onEach: members, card?.octets ?? [], timeout: Self.timeout)
+            .mapValues {
+                answer in
+                answer.flatMap { octets in
+                    EtcdCard(octets: octets).map { .success($0) }
+                        ?? .failure(CallFailure("its card is invalid"))
+                }
             }
-        }
     }
 }

@@ -52,6 +52,7 @@ extension RelayNode: ClusterBackend {
         try await enter(request.token, isFounding: false, by: caller) { () async throws(AdminProblem) in
             try await cluster.join(request, by: caller)
             await barIfBehind()
+            await coordinator.ownEtcd.fetchPolicy()
         }
     }
 
