@@ -43,6 +43,22 @@ def test_all_lose_power_and_one_never_returns(world):
     others[0].must("quarantine", "release", caught.id, "--allow-dangerous")
 
 
+def test_all_lose_power_right_after_a_partition(world):
+    apart, lost, last_contact = nodes = world.cluster(3)
+    world.await_etcd(nodes)
+    sent = queue_copied(world, lost, [apart, last_contact])
+    world.cut(apart)
+    wait_for(lambda: last_contact.sees()[apart.name] == "dead", "the partition")
+    wait_for(lambda: last_contact.metric("chappe_copies_held") == len(sent), "the new copies")
+    world.heal()
+    world.settle(nodes)
+    # Its sync follows the writes that the end of the partition has caused.
+    sent.append(last_contact.send())
+    lose_power(nodes)
+    start_together([apart, last_contact])
+    expect_once(world, sent, [apart, last_contact])
+
+
 def test_a_new_member_dies_right_after_its_join(world):
     members = world.cluster(3)
     world.await_etcd(members)

@@ -26,7 +26,6 @@ package final class CopyService: Service {
     }
 
     package let store: CopyingStore
-    /// Request it when the members change.
     package let changes = Wakeup()
     /// Changes with each step of a link.
     package let progress = Condition()
@@ -64,6 +63,9 @@ package final class CopyService: Service {
         answerReleaseCalls()
         answerLeaveCalls()
     }
+
+    /// Request them when the members change.
+    package var memberWatchers: [Wakeup] { [changes, holder.watch.changes] }
 
     package func attach(_ host: any CopyHost) { store.host = host }
 
@@ -157,7 +159,6 @@ package final class CopyService: Service {
             holder.wakeup.request()
             await changes.run(pause: Self.tick) {
                 guard !isWithdrawn.load(ordering: .relaxed) else { return holder.wakeup.request() }
-                holder.watch.changes.request()
                 // The links run beside the search for messages without a holder, which can take seconds.
                 let hasBegun = store.updateLinks()
                 while case let index = links.withLock({ $0.count }),
@@ -283,7 +284,7 @@ package final class CopyService: Service {
         // A member that answers no call, and has no copies, must not delay the stop.
         let isInUse: (HolderLink) -> Bool = { $0.hasCopies || $0.term.isRunning && !$0.term.isFailing }
         await onEachLink(where: isInUse) { [store] in await store.park($0, for: time) }
-        await holder.watch.review()
+        await holder.watch.endStop()
         isWithdrawn.store(true, ordering: .relaxed)
         _ = await context.store.failure(committing: store.state.withLock { $0.takeUnwritten() })
     }

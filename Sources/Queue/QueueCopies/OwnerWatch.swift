@@ -22,18 +22,29 @@ enum Sighting: UInt64, Sendable {
 
 /// Stores a `Sighting` of each other member. It calls and writes only when the members change, and at a planned stop.
 final class OwnerWatch: Sendable {
+    /// What an owner answers to `CopyCall.working`.
+    private enum Answer: UInt8 {
+        case stopping, working
+        /// It works, and the caller is its `LastContact`.
+        case lastContact
+    }
+
     private struct State {
         var stored: [NodeID: Sighting] = [:]
         /// The owners that have answered this process.
         var met: Set<NodeID> = []
-        /// Since when only one other member is alive.
-        var lastContactSince: Timestamp?
+        /// The owners whose last answer still holds.
+        var known: Set<NodeID> = []
+        /// Of this node as an owner.
+        var lastContact = LastContact()
         var isStopping = false
+        /// The planned stop has made its records. Afterwards the links close, and each owner looks dead.
+        var hasStopped = false
     }
 
     private static let retryInterval = Duration.milliseconds(500)
-    /// Members that go down within this time count as going down together.
-    static let togetherTime = Duration.seconds(1)
+    /// The request of a caller whose own answer has changed.
+    private static let askAgain: [UInt8] = [1]
 
     /// Request it when the members change.
     let changes = Wakeup()
@@ -43,8 +54,8 @@ final class OwnerWatch: Sendable {
 
     init(_ context: CopyContext) {
         self.context = context
-        context.cluster.answer(CopyCall.working) { [weak self] _, _ in
-            self?.state.withLock { $0.isStopping } == false ? [1] : [0]
+        context.cluster.answer(CopyCall.working) { [weak self] request, caller in
+            [(self?.answer(request, from: caller.id) ?? .stopping).rawValue]
         }
     }
 
@@ -61,54 +72,87 @@ final class OwnerWatch: Sendable {
     }
 
     func run() async {
+        var isDone = true
         changes.request()
-        await changes.run(pause: Self.retryInterval) { if await !review() { changes.request() } }
+        await changes.run(
+            pause: .zero, timeout: { isDone ? nil : Self.retryInterval }, { isDone = await review() })
     }
 
     /// From now on, members that stop do not count this node as working.
     func beginStop() { state.withLock { $0.isStopping = true } }
 
+    /// Makes the last records of a planned stop.
+    func endStop() async {
+        _ = try? await turn.with {
+            _ = await self.storeSightings()
+            self.state.withLock { $0.hasStopped = true }
+        }
+    }
+
     /// Returns false if it must be repeated.
     @discardableResult
     func review() async -> Bool { (try? await turn.with { await self.storeSightings() }) ?? false }
 
+    private func answer(_ request: [UInt8], from caller: NodeID) -> Answer {
+        defer { if request == Self.askAgain { changes.request() } }
+        return state.withLock { state in
+            if request == Self.askAgain { state.known.remove(caller) }
+            return state.isStopping ? .stopping : state.lastContact.node == caller ? .lastContact : .working
+        }
+    }
+
     private func storeSightings() async -> Bool {
         let (others, now) = (context.observers(besides: context.cluster.ownMember.id), context.uptime())
         // Of two members, a holder that was down doubts its copies in any case.
-        guard context.isOn, others.count > 1 else { return true }
-        let isLastContact = others.count(where: \.isAlive) == 1
+        guard context.isOn, others.count > 1, !state.withLock(\.hasStopped) else { return true }
+        let owners = Set(others.filter { !$0.isWitness }.map(\.id))
+        let living = Set(others.filter(\.isAlive).map(\.id))
         let old = state.withLock { state in
-            state.lastContactSince = isLastContact ? state.lastContactSince ?? now : nil
+            state.lastContact.update(living: living, now: now)
+            // Before the calls, so that an `askAgain` during them counts.
+            defer { state.known = living }
             return state
         }
-        let isOutlived = old.isStopping || old.lastContactSince.map { $0 + Self.togetherTime <= now } == true
-        let ifWorking: Sighting = isOutlived ? .outlived : .unknown
-        let owners = others.filter { !$0.isWitness }
-        let asked = owners.filter(\.isAlive).map(\.id).filter {
-            old.isStopping || !old.met.contains($0) || old.stored[$0, default: .unknown] != ifWorking
-        }
-        let working = await working(among: asked)
+        let told = old.lastContact.untold.intersection(living)
+        let asked = owners.intersection(living).subtracting(old.isStopping ? [] : old.known)
+        let answers = await call(asked.union(told), hasNews: !told.isEmpty)
+        let working = answers.filter { owners.contains($0.key) && $0.value != .stopping }
         var new = old.stored
-        for owner in owners where old.met.contains(owner.id) && (!owner.isAlive || old.isStopping) {
-            new[owner.id] = .watched
+        for owner in owners.intersection(old.met) where !living.contains(owner) || old.isStopping {
+            new[owner] = .watched
         }
-        for owner in working { new[owner] = ifWorking }
-        state.withLock { $0.met.formUnion(working) }
-        let changes = new.filter { old.stored[$0.key, default: .unknown] != $0.value }.map {
+        for (owner, answer) in working {
+            new[owner] = old.isStopping || answer == .lastContact ? .outlived : .unknown
+        }
+        state.withLock { state in
+            state.met.formUnion(working.keys)
+            state.lastContact.untold.subtract(answers.keys)
+        }
+        let isStored = await store(new)
+        let open = isStored ? asked.subtracting(working.keys) : living
+        state.withLock { $0.known.subtract(open) }
+        return isStored && open.isEmpty && told.isSubset(of: answers.keys) && !old.lastContact.isPending
+    }
+
+    private func store(_ new: [NodeID: Sighting]) async -> Bool {
+        let old = state.withLock(\.stored)
+        let changes = new.filter { old[$0.key, default: .unknown] != $0.value }.map {
             SightingRecord(sighting: $0.value).change(for: $0.key)
         }
         if !changes.isEmpty, await context.store.failure(committing: changes) != nil { return false }
-        state.withLock { [new] in $0.stored = new }
-        return working.count == asked.count && (isOutlived || !isLastContact)
+        state.withLock { $0.stored = new }
+        return true
     }
 
     /// A member counts as alive for some seconds after its end, so only an answer shows that it works.
-    private func working(among owners: [NodeID]) async -> [NodeID] {
-        await context.cluster.call(CopyCall.working, onEach: owners, [], timeout: CopyCall.timeout).filter {
-            switch $0.value {
-            case .success(let answer): answer == [1]
-            case .failure(let failure): failure.isUnknownCall
+    private func call(_ members: Set<NodeID>, hasNews: Bool) async -> [NodeID: Answer] {
+        await context.cluster.call(
+            CopyCall.working, onEach: members, hasNews ? Self.askAgain : [], timeout: CopyCall.timeout
+        ).compactMapValues { result in
+            switch result {
+            case .success(let octets): octets.first.flatMap(Answer.init)
+            case .failure(let failure): failure.isUnknownCall ? .working : nil
             }
-        }.map(\.key)
+        }
     }
 }

@@ -37,6 +37,7 @@ extension CopyTests {
 
     enum Outage: CaseIterable {
         case powerLoss, stopOfAll, ownerDiesBetweenStops, stopsBeforeOwner, crashesBeforeOwner
+        case powerLossAfterReturn
     }
 
     private func stop(member index: Int) async {
@@ -58,10 +59,20 @@ extension CopyTests {
             await stop(member: 2)
             if outage == .ownerDiesBetweenStops { cluster.setAlive(false, member: 0) }
             await stop(member: 1)
-        case .crashesBeforeOwner:
-            cluster.setAlive(false, member: 2)
+            // To a node that has closed its links, the owner looks dead.
+            cluster.setAlive(false, member: 0)
             await nodes[1].service.stepMembers()
-            cluster.clock.advance(by: OwnerWatch.togetherTime)
+        case .crashesBeforeOwner, .powerLossAfterReturn:
+            cluster.setAlive(false, member: 2)
+            await owner.service.stepMembers()
+            cluster.clock.advance(by: LastContact.togetherTime)
+            for node in nodes.prefix(2) { await node.service.stepMembers() }
+        }
+        if outage == .powerLossAfterReturn {
+            // Only the owner sees the return in time.
+            cluster.setAlive(true, member: 2)
+            await owner.service.stepMembers()
+            cluster.setAlive(false, member: 2)
             await nodes[1].service.stepMembers()
         }
         for index in 0...2 { cluster.setAlive(index > 0, member: index) }

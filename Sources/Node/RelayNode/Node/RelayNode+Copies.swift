@@ -25,7 +25,7 @@ import Timers
 extension RelayNode: CopyHost {
     func addCopyServices() {
         copies.add(to: metrics.registry)
-        cluster.sharing.wakeForMembers(copies.changes)
+        copies.memberWatchers.forEach(cluster.sharing.wakeForMembers)
         quarantine.possibleNewOwner.set { [copies] in copies.possibleNewOwner(of: $0) }
         let restart = Routes.restart.answer { [self] request in
             let obstacle = await withTaskExecutorPreference(DiskExecutor.shared) {
