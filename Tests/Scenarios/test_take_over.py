@@ -88,6 +88,24 @@ def test_the_mail_of_an_owner_that_outlived_all_others_is_held(world):
     assert [len(world.mailboxes.arrivals(each)) for each in [stopped, *sent]] == [0] + [1] * len(sent)
 
 
+def test_a_member_that_was_cut_off_does_not_vouch_for_the_copies(world):
+    owner, holder, apart = nodes = world.cluster(3)
+    world.await_etcd(nodes)
+    sent = queue_copied(world, owner, [holder, apart])
+    world.cut(apart)
+    wait_for(lambda: copies(holder) == len(sent) and owner.sees()[apart.name] == "dead", "the new copies")
+    holder.stop()
+    world.mailboxes.resume()
+    wait_for(lambda: owner.retry() or not world.mailboxes.missing(sent), "the owner's deliveries")
+    owner.wipe()
+    world.heal()
+    holder.start()
+    wait_for(lambda: status_shows(holder, "may be out of date") or holder.metric("chappe_messages_taken_over_total"), "the decision")
+    world.evict(owner, holder)
+    wait_for(lambda: held(holder) + held(apart) >= len(sent), "the held mail")
+    assert [len(world.mailboxes.arrivals(each)) for each in sent] == [1] * len(sent)
+
+
 @pytest.mark.parametrize("count, etcd", [(3, None), (3, False), (2, None)], ids=["default", "without-etcd", "two"])
 def test_a_survivor_restarts_after_the_death(world, count, etcd):
     dead, *others = nodes = world.cluster(count, etcd=etcd)

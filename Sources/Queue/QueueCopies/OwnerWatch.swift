@@ -5,34 +5,13 @@ import QueueEngine
 import Synchronization
 import Timers
 
-/// What one node knows about the end of an owner that is not running.
-enum Sighting: UInt64, Sendable {
-    /// Both may have gone down together, as in a loss of power.
-    case unknown
-    /// The node was running until the owner's end, so the owner could report each `Lapse`.
-    case watched
-    /// The owner was still working when the node stopped, or when all other members were down.
-    case outlived
-
-    /// Whether the owner may have worked on with no member to report to.
-    static func showUnwatchedWork(_ sightings: [Sighting]) -> Bool {
-        sightings.contains(.outlived) && !sightings.contains(.watched)
-    }
-}
-
 /// Stores a `Sighting` of each other member. It calls and writes only when the members change, and at a planned stop.
 final class OwnerWatch: Sendable {
-    /// What an owner answers to `CopyCall.working`.
-    private enum Answer: UInt8 {
-        case stopping, working
-        /// It works, and the caller is its `LastContact`.
-        case lastContact
-    }
-
     private struct State {
         var stored: [NodeID: Sighting] = [:]
-        /// The owners that have answered this process.
-        var met: Set<NodeID> = []
+        /// The owners that have answered this process, with their time at the last answer.
+        var met: [NodeID: UInt64] = [:]
+        var living: Set<NodeID> = []
         /// The owners whose last answer still holds.
         var known: Set<NodeID> = []
         /// Of this node as an owner.
@@ -40,6 +19,29 @@ final class OwnerWatch: Sendable {
         var isStopping = false
         /// The planned stop has made its records. Afterwards the links close, and each owner looks dead.
         var hasStopped = false
+
+        /// Returns the state for this review. It counts all as known before the calls, so that no `askAgain` is lost.
+        mutating func beginReview(living new: Set<NodeID>, now: Timestamp) -> State {
+            lastContact.update(living: new, now: now)
+            // A member that is gone may have stored `outlived`, so this node needs newer answers.
+            if isStopping || !living.isSubset(of: new) { known = [] }
+            defer { (known, living) = (new, new) }
+            return self
+        }
+
+        func sightings(
+            of owners: Set<NodeID>, working: [NodeID: Sighting], isStopping: Bool
+        ) -> [NodeID: Sighting] {
+            var new = stored
+            for (owner, at) in met where owners.contains(owner) && (!living.contains(owner) || isStopping) {
+                new[owner] = Sighting(kind: .watched, at: at)
+            }
+            for (owner, answer) in working {
+                let isOutlived = isStopping || answer.kind == .outlived
+                new[owner] = isOutlived ? Sighting(kind: .outlived, at: answer.at) : Sighting()
+            }
+            return new
+        }
     }
 
     private static let retryInterval = Duration.milliseconds(500)
@@ -55,20 +57,22 @@ final class OwnerWatch: Sendable {
     init(_ context: CopyContext) {
         self.context = context
         context.cluster.answer(CopyCall.working) { [weak self] request, caller in
-            [(self?.answer(request, from: caller.id) ?? .stopping).rawValue]
+            (self?.answer(request, from: caller.id) ?? Sighting(kind: .watched)).octets
         }
     }
 
     /// Reads the store on the caller's thread.
     func load() throws(StoreError) {
-        try context.store.records(SightingRecord.self, under: RecordKind.sighting.key()) { key, record in
-            if let owner = NodeID(octets: key) { state.withLock { $0.stored[owner] = record.sighting } }
+        try context.store.records(Sighting.self, under: RecordKind.sighting.key()) { key, sighting in
+            if let owner = NodeID(octets: key) { state.withLock { $0.stored[owner] = sighting } }
             return true
         }
     }
 
     func sighting(of owner: NodeID) -> Sighting {
-        state.withLock { $0.met.contains(owner) ? .watched : $0.stored[owner] ?? .unknown }
+        state.withLock { state in
+            state.met[owner].map { Sighting(kind: .watched, at: $0) } ?? state.stored[owner] ?? Sighting()
+        }
     }
 
     func run() async {
@@ -93,12 +97,14 @@ final class OwnerWatch: Sendable {
     @discardableResult
     func review() async -> Bool { (try? await turn.with { await self.storeSightings() }) ?? false }
 
-    private func answer(_ request: [UInt8], from caller: NodeID) -> Answer {
+    /// Answers with what the caller would know if it went down now. `watched` means that this node is stopping.
+    private func answer(_ request: [UInt8], from caller: NodeID) -> Sighting {
         defer { if request == Self.askAgain { changes.request() } }
-        return state.withLock { state in
+        let kind: Sighting.Kind = state.withLock { state in
             if request == Self.askAgain { state.known.remove(caller) }
-            return state.isStopping ? .stopping : state.lastContact.node == caller ? .lastContact : .working
+            return state.isStopping ? .watched : state.lastContact.node == caller ? .outlived : .unknown
         }
+        return Sighting(kind: kind, at: UInt64(clamping: context.uptime().milliseconds))
     }
 
     private func storeSightings() async -> Bool {
@@ -107,26 +113,17 @@ final class OwnerWatch: Sendable {
         guard context.isOn, others.count > 1, !state.withLock(\.hasStopped) else { return true }
         let owners = Set(others.filter { !$0.isWitness }.map(\.id))
         let living = Set(others.filter(\.isAlive).map(\.id))
-        let old = state.withLock { state in
-            state.lastContact.update(living: living, now: now)
-            // Before the calls, so that an `askAgain` during them counts.
-            defer { state.known = living }
-            return state
-        }
+        let old = state.withLock { $0.beginReview(living: living, now: now) }
         let told = old.lastContact.untold.intersection(living)
-        let asked = owners.intersection(living).subtracting(old.isStopping ? [] : old.known)
+        let asked = owners.intersection(living).subtracting(old.known)
         let answers = await call(asked.union(told), hasNews: !told.isEmpty)
-        let working = answers.filter { owners.contains($0.key) && $0.value != .stopping }
-        var new = old.stored
-        for owner in owners.intersection(old.met) where !living.contains(owner) || old.isStopping {
-            new[owner] = .watched
-        }
-        for (owner, answer) in working {
-            new[owner] = old.isStopping || answer == .lastContact ? .outlived : .unknown
-        }
-        state.withLock { state in
-            state.met.formUnion(working.keys)
+        let working = answers.filter { owners.contains($0.key) && $0.value.kind != .watched }
+        let new = state.withLock { state in
+            for (owner, answer) in answers where working[owner] != nil || state.met[owner] != nil {
+                state.met[owner] = answer.at
+            }
             state.lastContact.untold.subtract(answers.keys)
+            return state.sightings(of: owners, working: working, isStopping: old.isStopping)
         }
         let isStored = await store(new)
         let open = isStored ? asked.subtracting(working.keys) : living
@@ -136,22 +133,20 @@ final class OwnerWatch: Sendable {
 
     private func store(_ new: [NodeID: Sighting]) async -> Bool {
         let old = state.withLock(\.stored)
-        let changes = new.filter { old[$0.key, default: .unknown] != $0.value }.map {
-            SightingRecord(sighting: $0.value).change(for: $0.key)
-        }
+        let changes = new.filter { old[$0.key, default: Sighting()] != $0.value }.map { $1.change(for: $0) }
         if !changes.isEmpty, await context.store.failure(committing: changes) != nil { return false }
         state.withLock { $0.stored = new }
         return true
     }
 
     /// A member counts as alive for some seconds after its end, so only an answer shows that it works.
-    private func call(_ members: Set<NodeID>, hasNews: Bool) async -> [NodeID: Answer] {
+    private func call(_ members: Set<NodeID>, hasNews: Bool) async -> [NodeID: Sighting] {
         await context.cluster.call(
             CopyCall.working, onEach: members, hasNews ? Self.askAgain : [], timeout: CopyCall.timeout
         ).compactMapValues { result in
             switch result {
-            case .success(let octets): octets.first.flatMap(Answer.init)
-            case .failure(let failure): failure.isUnknownCall ? .working : nil
+            case .success(let octets): Sighting(octets: octets)
+            case .failure(let failure): failure.isUnknownCall ? Sighting() : nil
             }
         }
     }

@@ -87,6 +87,27 @@ extension CopyTests {
     }
 
     @Test(
+        "after a holder's stop, only a member that has reached the owner since then vouches for the copies",
+        arguments: [false, true])
+    func observerAfterStop(isCutOff: Bool) async throws {
+        try await acceptAndCopy()
+        for node in nodes { await node.service.stepMembers() }
+        await holder.service.parkHolder(for: .seconds(120))
+        // The owner's next call gets the long promise.
+        cluster.clock.advance(by: .seconds(2))
+        await work(owner)
+        await stop(member: 2)
+        if !isCutOff { await nodes[1].service.stepMembers() }
+        cluster.setAlive(false, member: 0)
+        await nodes[1].service.stepMembers()
+        cluster.setAlive(true, member: 2)
+        let restarted = try restartHolder()
+        cluster.clock.advance(by: .seconds(4))
+        await work(restarted)
+        #expect(restarted.service.doubtfulCopies(of: "node1", releasing: false) == (isCutOff ? 1 : 0))
+    }
+
+    @Test(
         "mail that was finished or held while its holder was down is not delivered", arguments: [true, false])
     func lapse(isFinished: Bool) async throws {
         try await acceptAndCopy()

@@ -172,20 +172,6 @@ struct ParkNote: CopyFrame {
     }
 }
 
-struct SightingRecord: CopyFrame {
-    var sighting = Sighting.unknown
-
-    static let blank = Self()
-
-    mutating func schema(_ coder: inout FieldCoder) {
-        coder.field(1, &sighting)
-    }
-
-    func change(for owner: NodeID) -> QueueChange {
-        .copyRecord(key: RecordKind.sighting.key(owner.octets), value: sighting == .unknown ? nil : octets)
-    }
-}
-
 /// The last `UncopiedList` of an owner.
 struct UncopiedRecord: CopyFrame {
     var json: [UInt8] = []

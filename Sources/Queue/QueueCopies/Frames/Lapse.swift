@@ -15,7 +15,7 @@ package struct Lapse: CopyFrame {
     /// Any other message may have changed too.
     var isPartial = false
     /// The observer adds it to its answer.
-    var sighting = Sighting.unknown
+    var sighting = Sighting()
 
     package static let blank = Self(holder: .blank)
     package static let requiredFields: [UInt8] = [1]
@@ -27,7 +27,8 @@ package struct Lapse: CopyFrame {
         coder.field(4, &missed.finished)
         coder.field(5, &missed.altered)
         coder.field(6, &isPartial)
-        coder.field(7, &sighting)
+        coder.field(7, &sighting.kind)
+        coder.field(8, &sighting.at)
     }
 }
 

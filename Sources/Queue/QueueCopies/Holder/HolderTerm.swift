@@ -35,7 +35,7 @@ struct HolderTerm: Sendable, Equatable {
         var isReleased = false
         /// Whether this node's own terms have a take-over by time.
         var isTimed = true
-        var sighting = Sighting.unknown
+        var sighting = Sighting()
     }
 
     enum Event: Sendable {
@@ -180,8 +180,9 @@ struct HolderTerm: Sendable, Equatable {
             freshness = .behind
         }
         hasObserved = true
+        let sightings = lapses.map(\.sighting) + [situation.sighting]
         if freshness == .interrupted,
-            Sighting.showUnwatchedWork(lapses.map(\.sighting) + [situation.sighting])
+            Sighting.showUnwatchedWork(sightings, deliversAlone: !isTimed || record.parkedFor > .zero)
         {
             freshness = .behind
         }
