@@ -106,6 +106,35 @@ def test_a_member_that_was_cut_off_does_not_vouch_for_the_copies(world):
     assert [len(world.mailboxes.arrivals(each)) for each in sent] == [1] * len(sent)
 
 
+def test_an_owner_that_is_cut_off_does_not_rely_on_a_stopped_holder(world):
+    owner, holder, third = nodes = world.cluster(3)
+    world.await_etcd(nodes)
+    sent = queue_copied(world, owner, [holder, third])
+    holder.stop()
+    world.cut(owner)
+    wait_for(lambda: status_shows(owner, "messages wait", times=2), "the end of both promises", seconds=60)
+    world.mailboxes.resume()
+    owner.retry()
+    holder.start()
+    world.evict(owner, third)
+    expect_once(world, sent, [holder, third])
+
+
+def test_a_member_with_doubtful_copies_does_not_vouch_for_those_of_another(world):
+    owner, holder, third = world.cluster(3, etcd=False)
+    sent = queue_copied(world, owner, [holder, third])
+    holder.stop()
+    cut_off(world, owner, third)
+    world.mailboxes.resume()
+    wait_for(lambda: owner.retry() or not world.mailboxes.missing(sent), "the owner's deliveries")
+    owner.wipe()
+    world.heal()
+    holder.start()
+    world.evict(owner, holder)
+    wait_for(lambda: held(holder) + held(third) == len(sent), "the held mail")
+    assert [len(world.mailboxes.arrivals(each)) for each in sent] == [1] * len(sent)
+
+
 @pytest.mark.parametrize("count, etcd", [(3, None), (3, False), (2, None)], ids=["default", "without-etcd", "two"])
 def test_a_survivor_restarts_after_the_death(world, count, etcd):
     dead, *others = nodes = world.cluster(count, etcd=etcd)

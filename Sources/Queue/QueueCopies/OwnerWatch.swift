@@ -7,11 +7,21 @@ import Timers
 
 /// Stores a `Sighting` of each other member. It calls and writes only when the members change, and at a planned stop.
 final class OwnerWatch: Sendable {
+    private enum Request: UInt8 {
+        case plain
+        /// The caller's own answer has changed.
+        case askAgain
+        /// The caller stops, and stores that the owner outlives it.
+        case stops
+    }
+
     private struct State {
         var stored: [NodeID: Sighting] = [:]
-        /// The owners that have answered this process, with their time at the last answer.
-        var met: [NodeID: UInt64] = [:]
+        /// The owners that have answered this process, and what it would know if it lost them now.
+        var met: [NodeID: Sighting] = [:]
         var living: Set<NodeID> = []
+        /// The members whose last request was `stops`.
+        var stopped: Set<NodeID> = []
         /// The owners whose last answer still holds.
         var known: Set<NodeID> = []
         /// Of this node as an owner.
@@ -33,8 +43,8 @@ final class OwnerWatch: Sendable {
             of owners: Set<NodeID>, working: [NodeID: Sighting], isStopping: Bool
         ) -> [NodeID: Sighting] {
             var new = stored
-            for (owner, at) in met where owners.contains(owner) && (!living.contains(owner) || isStopping) {
-                new[owner] = Sighting(kind: .watched, at: at)
+            for owner in owners where !living.contains(owner) || isStopping {
+                new[owner] = met[owner] ?? stored[owner]
             }
             for (owner, answer) in working {
                 let isOutlived = isStopping || answer.kind == .outlived
@@ -45,19 +55,20 @@ final class OwnerWatch: Sendable {
     }
 
     private static let retryInterval = Duration.milliseconds(500)
-    /// The request of a caller whose own answer has changed.
-    private static let askAgain: [UInt8] = [1]
 
     /// Request it when the members change.
     let changes = Wakeup()
     private let context: CopyContext
+    private let lostMajority: @Sendable () -> Void
     private let state = Mutex(State())
     private let turn = Slots(1)
 
-    init(_ context: CopyContext) {
-        self.context = context
-        context.cluster.answer(CopyCall.working) { [weak self] request, caller in
-            (self?.answer(request, from: caller.id) ?? Sighting(kind: .watched)).octets
+    /// - Parameter lostMajority: Is called if a member falls silent, and those that remain are no majority.
+    init(_ context: CopyContext, lostMajority: @escaping @Sendable () -> Void) {
+        (self.context, self.lostMajority) = (context, lostMajority)
+        context.cluster.answer(CopyCall.working) { [weak self] octets, caller in
+            let request = octets.first.flatMap(Request.init) ?? .plain
+            return (self?.answer(request, from: caller.id) ?? Sighting(kind: .watched)).octets
         }
     }
 
@@ -70,9 +81,16 @@ final class OwnerWatch: Sendable {
     }
 
     func sighting(of owner: NodeID) -> Sighting {
+        state.withLock { $0.met[owner] ?? $0.stored[owner] ?? Sighting() }
+    }
+
+    /// This node's own copies of the owner have become doubtful, so it cannot vouch for those of another holder.
+    func doubt(_ owner: NodeID) {
         state.withLock { state in
-            state.met[owner].map { Sighting(kind: .watched, at: $0) } ?? state.stored[owner] ?? Sighting()
+            state.met[owner]?.kind = .outlived
+            state.known.remove(owner)
         }
+        changes.request()
     }
 
     func run() async {
@@ -98,10 +116,11 @@ final class OwnerWatch: Sendable {
     func review() async -> Bool { (try? await turn.with { await self.storeSightings() }) ?? false }
 
     /// Answers with what the caller would know if it went down now. `watched` means that this node is stopping.
-    private func answer(_ request: [UInt8], from caller: NodeID) -> Sighting {
-        defer { if request == Self.askAgain { changes.request() } }
+    private func answer(_ request: Request, from caller: NodeID) -> Sighting {
+        defer { if request == .askAgain { changes.request() } }
         let kind: Sighting.Kind = state.withLock { state in
-            if request == Self.askAgain { state.known.remove(caller) }
+            if request == .askAgain { state.known.remove(caller) }
+            if request == .stops { state.stopped.insert(caller) } else { state.stopped.remove(caller) }
             return state.isStopping ? .watched : state.lastContact.node == caller ? .outlived : .unknown
         }
         return Sighting(kind: kind, at: UInt64(clamping: context.uptime().milliseconds))
@@ -114,13 +133,16 @@ final class OwnerWatch: Sendable {
         let owners = Set(others.filter { !$0.isWitness }.map(\.id))
         let living = Set(others.filter(\.isAlive).map(\.id))
         let old = state.withLock { $0.beginReview(living: living, now: now) }
+        let silent = old.living.subtracting(living).subtracting(old.stopped)
+        if !silent.isEmpty, 2 * living.count < others.count { lostMajority() }
         let told = old.lastContact.untold.intersection(living)
         let asked = owners.intersection(living).subtracting(old.known)
-        let answers = await call(asked.union(told), hasNews: !told.isEmpty)
+        let answers = await call(
+            asked.union(told), old.isStopping ? .stops : told.isEmpty ? .plain : .askAgain)
         let working = answers.filter { owners.contains($0.key) && $0.value.kind != .watched }
         let new = state.withLock { state in
             for (owner, answer) in answers where working[owner] != nil || state.met[owner] != nil {
-                state.met[owner] = answer.at
+                state.met[owner] = Sighting(kind: .watched, at: answer.at)
             }
             state.lastContact.untold.subtract(answers.keys)
             return state.sightings(of: owners, working: working, isStopping: old.isStopping)
@@ -140,9 +162,9 @@ final class OwnerWatch: Sendable {
     }
 
     /// A member counts as alive for some seconds after its end, so only an answer shows that it works.
-    private func call(_ members: Set<NodeID>, hasNews: Bool) async -> [NodeID: Sighting] {
+    private func call(_ members: Set<NodeID>, _ request: Request) async -> [NodeID: Sighting] {
         await context.cluster.call(
-            CopyCall.working, onEach: members, hasNews ? Self.askAgain : [], timeout: CopyCall.timeout
+            CopyCall.working, onEach: members, [request.rawValue], timeout: CopyCall.timeout
         ).compactMapValues { result in
             switch result {
             case .success(let octets): Sighting(octets: octets)

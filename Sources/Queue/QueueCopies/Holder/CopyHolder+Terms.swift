@@ -109,7 +109,9 @@ extension CopyHolder {
         }
         let count = state.withLock { $0.count(of: owner) }
         switch action {
-        case .store(let record): try await commit([record.change(for: owner)], for: owner)
+        case .store(let record):
+            if record.evidence == .behind, record.terms.patience == nil { watch.doubt(owner) }
+            try await commit([record.change(for: owner)], for: owner)
         case .askObservers:
             let observers = context.observers(besides: owner)
             let lapses = await context.cluster.call(

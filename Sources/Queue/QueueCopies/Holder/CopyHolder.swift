@@ -18,7 +18,8 @@ final class CopyHolder: Sendable {
     private let turns = Mutex<[NodeID: Slots]>([:])
 
     init(_ own: CopyingStore, life: UInt64) {
-        (self.own, context, watch) = (own, own.context, OwnerWatch(own.context))
+        (self.own, context) = (own, own.context)
+        watch = OwnerWatch(own.context) { own.feedAll(.lostMajority) }
         state = Mutex(HolderState(life: life))
         answerOwners()
         answerReceiptCalls()

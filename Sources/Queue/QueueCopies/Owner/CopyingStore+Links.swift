@@ -46,6 +46,11 @@ extension CopyingStore {
         return state.withLock { $0.links[index].term.handle(event, now: now) }
     }
 
+    /// For an event that causes no action.
+    func feedAll(_ event: OwnerTerm.Event) {
+        for index in state.withLock(\.links.indices) { feed(event, index) }
+    }
+
     private func perform(_ action: OwnerTerm.Action, _ index: Int) async throws {
         switch action {
         case .store(let record):

@@ -57,7 +57,11 @@ struct OwnerState {
     /// Whether the owner seems cut off, so that a take-over would repeat a delivery that begins now.
     func risksRepeat(of id: QueueID, now: Timestamp) -> Bool {
         guard let entry = entries[id], entry.copy == .synced else { return false }
-        return links[entry.link].term.isLate(at: now) && !links.contains { $0.term.hasJustAnswered(at: now) }
+        let term = links[entry.link].term
+        // A parked holder owes no answer, so only another one can show the cut.
+        let isLate =
+            term.isParked(at: now) ? links.contains { $0.term.isLate(at: now) } : term.isLate(at: now)
+        return isLate && !links.contains { $0.term.hasJustAnswered(at: now) }
     }
 
     // MARK: Entries

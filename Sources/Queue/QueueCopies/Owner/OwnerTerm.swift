@@ -63,6 +63,8 @@ struct OwnerTerm: Sendable, Equatable {
         case refusedCopies
         /// The holder may have started again, or the observers may have a `Lapse` about it.
         case holderMayBeBehind
+        /// The owner may be cut off, so a parked holder may never learn what it delivers.
+        case lostMajority
         /// The owner has handed its queue over, and the holder has not confirmed the end of the term.
         case left
     }
@@ -161,6 +163,8 @@ struct OwnerTerm: Sendable, Equatable {
         case .wasSlow: slowUntil = now + Self.slowTime
         case .refusedCopies: avoidedUntil = now + Self.avoidance
         case .holderMayBeBehind: isHolderBehind = true
+        case .lostMajority:
+            if record.isTimed, isParked(at: now) { (parkedUntil, rightUntil) = (.longAgo, .longAgo) }
         // † A holder that returns can take over by time before it learns of the leave.
         case .left: return record.isTimed && !isTakenOver ? void() : []
         }

@@ -44,6 +44,15 @@ struct OwnerStateTests {
         #expect(!state.risksRepeat(of: ids[0], now: second(3)))
     }
 
+    @Test("mail with a parked holder waits if another holder is late")
+    mutating func cutOffWhileParked() {
+        state.links[0].term.answer(0, CopyAnswer(state: .holding, parkedFor: .seconds(120)))
+        for index in 0...1 {
+            state.links[index].term.at(1, .calling(patience: .seconds(5)))
+            #expect(state.risksRepeat(of: ids[0], now: second(2)) == (index == 1))
+        }
+    }
+
     @Test("deliveries do not wait for a holder that is always slow, or that takes nothing over by time")
     mutating func notCutOff() {
         let answer = CopyAnswer(state: .holding)

@@ -117,6 +117,14 @@ struct OwnerTermTests {
         #expect(term.fails(117) == void)
     }
 
+    @Test("an owner that has lost the majority does not rely on a parked holder")
+    func parkedHolderWithoutMajority() {
+        var term = OwnerTerm.open()
+        term.answer(0, CopyAnswer(state: .holding, parkedFor: .seconds(120)))
+        term.at(1, .lostMajority)
+        #expect(term.rightUntil < second(1) && term.fails(2) == void)
+    }
+
     @Test(
         "after a start, the owner has no right, and gives the link time to come up", arguments: [true, false])
     func start(isTimedNow: Bool) {
