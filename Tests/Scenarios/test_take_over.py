@@ -88,7 +88,7 @@ def test_the_mail_of_an_owner_that_outlived_all_others_is_held(world):
     assert [len(world.mailboxes.arrivals(each)) for each in [stopped, *sent]] == [0] + [1] * len(sent)
 
 
-def test_a_member_that_was_cut_off_does_not_vouch_for_the_copies(world):
+def test_a_member_that_was_cut_off_does_not_confirm_the_copies(world):
     owner, holder, apart = nodes = world.cluster(3)
     world.await_etcd(nodes)
     sent = queue_copied(world, owner, [holder, apart])
@@ -112,6 +112,7 @@ def test_an_owner_that_is_cut_off_does_not_rely_on_a_stopped_holder(world):
     sent = queue_copied(world, owner, [holder, third])
     holder.stop()
     world.cut(owner)
+    # The stopped holder's promise would end by itself after 120 s.
     wait_for(lambda: status_shows(owner, "messages wait", times=2), "the end of both promises", seconds=60)
     world.mailboxes.resume()
     owner.retry()
@@ -120,7 +121,7 @@ def test_an_owner_that_is_cut_off_does_not_rely_on_a_stopped_holder(world):
     expect_once(world, sent, [holder, third])
 
 
-def test_a_member_with_doubtful_copies_does_not_vouch_for_those_of_another(world):
+def test_a_member_with_doubtful_copies_does_not_confirm_those_of_another(world):
     owner, holder, third = world.cluster(3, etcd=False)
     sent = queue_copied(world, owner, [holder, third])
     holder.stop()

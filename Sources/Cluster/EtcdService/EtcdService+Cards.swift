@@ -46,7 +46,7 @@ extension EtcdService {
         let cards = await send(nil, to: Set(seams.cluster.livingOthers))
             .compactMapValues { try? $0.get() }.filter { $0.value.policy != nil }
         guard !cards.isEmpty else { return }
-        // The members send their cards again, and report a failure then.
+        // If this fails, the members' next round of cards brings the choice.
         try? await onDiskQueue {
             try self.change { for (node, card) in cards { $0.take(card, from: node.hex) } }
         }
@@ -150,13 +150,13 @@ extension EtcdService {
     private func send(
         _ card: EtcdCard?, to members: Set<NodeID>
     ) async -> [NodeID: Result<EtcdCard, CallFailure>] {
-        await seams.cluster.call(Self.call, onEach: members, card?.octets ?? [], timeout: Self.timeout)
-            .mapValues {
-                answer in
-                answer.flatMap { octets in
-                    EtcdCard(octets: octets).map { .success($0) }
-                        ?? .failure(CallFailure("its card is invalid"))
-                }
+        let request = card?.octets ?? []
+        return await seams.cluster.call(Self.call, onEach: members, request, timeout: Self.timeout).mapValues
+        {
+            answer in
+            answer.flatMap { octets in
+                EtcdCard(octets: octets).map { .success($0) } ?? .failure(CallFailure("its card is invalid"))
             }
+        }
     }
 }

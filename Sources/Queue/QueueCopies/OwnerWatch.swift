@@ -17,7 +17,7 @@ final class OwnerWatch: Sendable {
 
     private struct State {
         var stored: [NodeID: Sighting] = [:]
-        /// The owners that have answered this process, and what it would know if it lost them now.
+        /// The owners that have answered this process, each with the record for the case that it falls silent now.
         var met: [NodeID: Sighting] = [:]
         var living: Set<NodeID> = []
         /// The members whose last request was `stops`.
@@ -84,7 +84,7 @@ final class OwnerWatch: Sendable {
         state.withLock { $0.met[owner] ?? $0.stored[owner] ?? Sighting() }
     }
 
-    /// This node's own copies of the owner have become doubtful, so it cannot vouch for those of another holder.
+    /// This node's own copies of the owner have become doubtful, so it cannot confirm those of another holder.
     func doubt(_ owner: NodeID) {
         state.withLock { state in
             state.met[owner]?.kind = .outlived
@@ -115,7 +115,7 @@ final class OwnerWatch: Sendable {
     @discardableResult
     func review() async -> Bool { (try? await turn.with { await self.storeSightings() }) ?? false }
 
-    /// Answers with what the caller would know if it went down now. `watched` means that this node is stopping.
+    /// The answer is `outlived` for this node's last contact, and `watched` while this node is stopping.
     private func answer(_ request: Request, from caller: NodeID) -> Sighting {
         defer { if request == .askAgain { changes.request() } }
         let kind: Sighting.Kind = state.withLock { state in

@@ -87,7 +87,7 @@ extension CopyTests {
     }
 
     @Test(
-        "after a holder's stop, only a member that has reached the owner since then vouches for the copies",
+        "after a holder's stop, only a member that has reached the owner since then confirms the copies",
         arguments: [false, true])
     func observerAfterStop(isCutOff: Bool) async throws {
         try await acceptAndCopy()
