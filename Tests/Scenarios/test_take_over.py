@@ -49,10 +49,10 @@ def test_all_lose_power_right_after_a_partition(world):
     sent = queue_copied(world, lost, [apart, last_contact])
     world.cut(apart)
     wait_for(lambda: last_contact.sees()[apart.name] == "dead", "the partition")
-    wait_for(lambda: last_contact.metric("chappe_copies_held") == len(sent), "the new copies")
+    wait_for(lambda: copies(last_contact) == len(sent), "the new copies")
     world.heal()
     world.settle(nodes)
-    # Its sync follows the writes that the end of the partition has caused.
+    # The store writes in order. So after this 250, the node has also stored the end of the partition.
     sent.append(last_contact.send())
     lose_power(nodes)
     start_together([apart, last_contact])
@@ -88,6 +88,20 @@ def test_the_mail_of_an_owner_that_outlived_all_others_is_held(world):
     assert [len(world.mailboxes.arrivals(each)) for each in [stopped, *sent]] == [0] + [1] * len(sent)
 
 
+def test_a_witness_confirms_the_copies_of_a_holder_that_was_stopped(world):
+    owner, holder = world.cluster(2)
+    witness = world.machine().start(ready=False)
+    witness.must(*owner.must("join-cmd", "--witness").split()[1:], "--name", witness.name)
+    world.await_etcd([owner, holder, witness])
+    sent = queue_copied(world, owner, [holder])
+    holder.stop()
+    wait_for(lambda: witness.sees()[holder.name] == "parked" and owner.sees()[holder.name] == "parked", "the stop")
+    owner.wipe()
+    holder.start()
+    world.evict(owner, holder)
+    expect_once(world, sent, [holder])
+
+
 def test_a_member_that_was_cut_off_does_not_confirm_the_copies(world):
     owner, holder, apart = nodes = world.cluster(3)
     world.await_etcd(nodes)
@@ -100,9 +114,9 @@ def test_a_member_that_was_cut_off_does_not_confirm_the_copies(world):
     owner.wipe()
     world.heal()
     holder.start()
-    wait_for(lambda: status_shows(holder, "may be out of date") or holder.metric("chappe_messages_taken_over_total"), "the decision")
+    wait_for(lambda: status_shows(holder, "may be out of date"), "the warning")
     world.evict(owner, holder)
-    wait_for(lambda: held(holder) + held(apart) >= len(sent), "the held mail")
+    wait_for(lambda: held(holder) + held(apart) == len(sent), "the held mail")
     assert [len(world.mailboxes.arrivals(each)) for each in sent] == [1] * len(sent)
 
 

@@ -40,13 +40,13 @@ extension EtcdService {
         }
     }
 
-    /// Call it after a join. Until this node has the cluster's choice, its copies are not taken over by time.
+    /// Call it after a join. Until this node has the `EtcdPolicy`, its copies are not taken over by time.
     package func fetchPolicy() async {
         guard seams.isConfirmed() else { return }
         let cards = await send(nil, to: Set(seams.cluster.livingOthers))
             .compactMapValues { try? $0.get() }.filter { $0.value.policy != nil }
         guard !cards.isEmpty else { return }
-        // If this fails, the members' next round of cards brings the choice.
+        // If this fails, the members' next round of cards brings the policy.
         try? await onDiskQueue {
             try self.change { for (node, card) in cards { $0.take(card, from: node.hex) } }
         }
@@ -151,9 +151,8 @@ extension EtcdService {
         _ card: EtcdCard?, to members: Set<NodeID>
     ) async -> [NodeID: Result<EtcdCard, CallFailure>] {
         let request = card?.octets ?? []
-        return await seams.cluster.call(Self.call, onEach: members, request, timeout: Self.timeout).mapValues
-        {
-            answer in
+        let answers = await seams.cluster.call(Self.call, onEach: members, request, timeout: Self.timeout)
+        return answers.mapValues { answer in
             answer.flatMap { octets in
                 EtcdCard(octets: octets).map { .success($0) } ?? .failure(CallFailure("its card is invalid"))
             }

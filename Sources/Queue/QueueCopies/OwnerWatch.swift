@@ -6,6 +6,8 @@ import Synchronization
 import Timers
 
 /// Stores a `Sighting` of each other member. It calls and writes only when the members change, and at a planned stop.
+///
+/// It also answers the same calls of the other members, and so tells one that it is this node's `LastContact`.
 final class OwnerWatch: Sendable {
     private enum Request: UInt8 {
         case plain
@@ -17,12 +19,12 @@ final class OwnerWatch: Sendable {
 
     private struct State {
         var stored: [NodeID: Sighting] = [:]
-        /// The owners that have answered this process, each with the record for the case that it falls silent now.
+        /// The owners that have answered this process. If one falls silent, its value is stored.
         var met: [NodeID: Sighting] = [:]
         var living: Set<NodeID> = []
         /// The members whose last request was `stops`.
         var stopped: Set<NodeID> = []
-        /// The owners whose last answer still holds.
+        /// The owners that need not be asked again.
         var known: Set<NodeID> = []
         /// Of this node as an owner.
         var lastContact = LastContact()
@@ -30,7 +32,7 @@ final class OwnerWatch: Sendable {
         /// The planned stop has made its records. Afterwards the links close, and each owner looks dead.
         var hasStopped = false
 
-        /// Returns the state for this review. It counts all as known before the calls, so that no `askAgain` is lost.
+        /// Returns the state for this review. It sets `known` before the calls, so that an `askAgain` during them counts.
         mutating func beginReview(living new: Set<NodeID>, now: Timestamp) -> State {
             lastContact.update(living: new, now: now)
             // A member that is gone may have stored `outlived`, so this node needs newer answers.
