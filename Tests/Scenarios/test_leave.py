@@ -153,3 +153,16 @@ def test_a_holder_that_was_down_during_a_leave_takes_nothing_over(world):
     holder.start()
     expect_once(world, sent, [heir, holder])
     assert not holder.metric("chappe_messages_taken_over_total")
+
+
+def test_members_that_were_cut_off_learn_of_a_leave_from_a_single_member(world):
+    heir, *away, leaver = world.cluster(4, etcd=False)
+    world.cut(*away)
+    wait_for(lambda: all(leaver.sees()[each.name] == "dead" for each in away), "the partition")
+    leaver.must("leave")
+    wait_for(lambda: heir.sees()[leaver.name] == "left", "the news of the leave")
+    leaver.wipe()
+    heir.stop()
+    heir.start(ready=False)
+    world.heal()
+    wait_for(lambda: all(each.sees()[leaver.name] == "left" for each in away), "the news on the other side")

@@ -71,6 +71,8 @@ package struct ClusterStore: Sendable {
     private static let seenKey = key("seen/")
     private static let unawareKey = key("unaware/")
     private static let departedKey = key("departed/")
+    /// Version 0.3.0 would take a longer record under `departedKey` for damage. This key must sort after that one.
+    private static let departureSignatureKey = key("signed-departure/")
     private static let introductionKey = key("introduction/")
     private static let leftKey = key("left")
     private static let orderKey = key("order/")
@@ -154,6 +156,9 @@ package struct ClusterStore: Sendable {
             else { return false }
             content.departed[node] = Claim(
                 node: node, incarnation: incarnation, refutation: refutation, state: .left)
+        } else if key.starts(with: departureSignatureKey) {
+            guard let node = NodeID(octets: key.dropFirst(departureSignatureKey.count)) else { return false }
+            content.departed[node]?.signature = value.isEmpty ? nil : value
         } else if key == leftKey {
             content.hasLeft = value == hasLeft
             content.isTurnedAway = value == isTurnedAway
@@ -302,7 +307,10 @@ package struct ClusterStore: Sendable {
 
     package func persist(departed claim: Claim) async -> StoreError? {
         let value = claim.incarnation.bigEndianOctets + UInt64(claim.refutation).bigEndianOctets
-        return await commit([.note(key: Self.departedKey + claim.node.octets, value: value)])
+        return await commit([
+            .note(key: Self.departedKey + claim.node.octets, value: value),
+            .note(key: Self.departureSignatureKey + claim.node.octets, value: claim.signature ?? []),
+        ])
     }
 
     // MARK: Octets

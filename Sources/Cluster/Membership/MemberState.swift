@@ -45,10 +45,12 @@ package struct Claim: Hashable, Sendable {
     package var accuser: NodeID?
     /// How much longer a parked member may be away.
     package var remaining: Duration?
+    /// The member's signature that it has left in this incarnation. Members of version 0.3.0 send none.
+    package var signature: [UInt8]?
 
     package init(
         node: NodeID, incarnation: UInt64, refutation: UInt32 = 0, state: MemberState,
-        accuser: NodeID? = nil, remaining: Duration? = nil
+        accuser: NodeID? = nil, remaining: Duration? = nil, signature: [UInt8]? = nil
     ) {
         self.node = node
         self.incarnation = incarnation
@@ -56,6 +58,7 @@ package struct Claim: Hashable, Sendable {
         self.state = state
         self.accuser = accuser
         self.remaining = remaining
+        self.signature = signature
     }
 
     /// Whether this claim replaces `other`, about the same member.

@@ -59,6 +59,10 @@ struct ClusterStoreTests {
         #expect(content.book.members == [identity.node])
         #expect(content.incarnation == 5)
         #expect(content.seen == [other: 9] && content.departed == [other: gone] && !content.hasLeft)
+        for claim in [Claim(node: other, incarnation: 9, state: .left, signature: [1, 2]), gone] {
+            #expect(await store.persist(departed: claim) == nil)
+            #expect(try store.load()?.departed == [other: claim])
+        }
 
         #expect(await store.evict(identity.node, number: 2) == nil)
         content = try #require(try store.load())

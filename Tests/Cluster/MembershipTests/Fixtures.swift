@@ -26,7 +26,9 @@ struct Bench {
 
     /// Node 1 in a cluster of so many; the others spoke already, with incarnation 1 and their number as nonce.
     init(of count: Int, settings: DetectorSettings = DetectorSettings()) {
-        detector = Detector(node: node(1), incarnation: 1, nonce: 1, settings: settings, now: now)
+        detector = Detector(
+            cluster: ClusterMachineTests.cluster, node: node(1), incarnation: 1, nonce: 1, settings: settings,
+            now: now)
         let all = Dictionary(uniqueKeysWithValues: (1...count).map { (node($0), UInt64(0)) })
         _ = handle(.admitted(all))
         for number in 2...max(count, 2) where number <= count {

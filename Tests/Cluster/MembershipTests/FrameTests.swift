@@ -10,6 +10,7 @@ import Testing
     static let claims = [
         Claim(node: node(1), incarnation: 1, state: .suspect, accuser: node(2)),
         Claim(node: node(3), incarnation: 9, refutation: 4, state: .parked, remaining: .milliseconds(1_234)),
+        Claim(node: node(4), incarnation: 2, state: .left, signature: [UInt8](repeating: 7, count: 64)),
     ]
     static let messages: [ProbeMessage] = [
         .probe(number: 1, view: 2, claims: claims), .ack(number: .max, view: .max, claims: []),

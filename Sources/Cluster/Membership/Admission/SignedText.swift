@@ -13,6 +13,7 @@ struct SignedText {
         case orderBatch = "chappe order batch 1"
         case operatorKey = "chappe operator key 1"
         case progress = "chappe progress 1"
+        case departure = "chappe departure 1"
     }
 
     private(set) var octets: [UInt8]

@@ -163,6 +163,7 @@ package struct ClusterMachine: Sendable {
             gossip?.setMembers(Set(all.keys), into: &actions)
             arePeersNew = true
         case .declare(let state, let within):
+            if state == .left { detector?.signDeparture(with: key) }
             link(.declare(state, within: within), inquiry: nil, now, &random, &actions)
         case .recalled(let claims): link(.recalled(claims), inquiry: nil, now, &random, &actions)
         case .progressed(let count): announceProgress(count, &actions)
@@ -335,7 +336,9 @@ package struct ClusterMachine: Sendable {
         actions.append(.started(incarnation: incarnation, storeIsOld: storeIsOld))
         inquiry = nil
         if storeIsOld { storedIncarnation = nil }
-        detector = Detector(node: node, incarnation: incarnation, nonce: nonce, settings: settings, now: now)
+        detector = Detector(
+            cluster: cluster, node: node, incarnation: incarnation, nonce: nonce, settings: settings,
+            now: now)
         speak(as: incarnation, now, &actions)
         run(.admitted(admitted), now, &random, &actions)
         for peer in linked.sorted() { run(.linkUp(peer), now, &random, &actions) }

@@ -80,6 +80,9 @@ extension Detector {
         guard let place = places[claim.node] else { return }
         let known = members[place].claim
         guard Self.isPlausible(claim.incarnation, after: known.incarnation) else { return }
+        if isNewSignedDeparture(claim, known: known) { return apply(claim, now, &random, &actions) }
+        var claim = claim
+        claim.signature = nil
         guard claim.outweighs(known), claim.node != teller else {
             return apply(claim, now, &random, &actions)
         }
@@ -161,6 +164,7 @@ extension Detector {
             {
                 addAccuser(claim, place, now, &random, &actions)
             }
+            takeSignature(of: claim, place)
             return takeParkTime(of: claim, place, now)
         }
         replace(place, by: claim, now)
@@ -200,6 +204,7 @@ extension Detector {
         view ^= Self.digest(old)
         members[place].claim = claim
         view ^= Self.digest(claim)
+        takeSignature(of: old, place)
         let wasGone = old.state == .dead || old.state == .left
         let isGone = claim.state == .dead || claim.state == .left
         if wasGone != isGone {

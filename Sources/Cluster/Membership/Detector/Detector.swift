@@ -6,6 +6,7 @@ package import MailValues
 /// It probes one member at a time, in random order. A silent member becomes suspect, and then dead unless it
 /// refutes the suspicion with a higher number.
 package struct Detector: Sendable {
+    let cluster: ClusterID
     package let node: NodeID
     package let settings: DetectorSettings
     /// Of this start. It changes only where others saw a later one.
@@ -36,6 +37,8 @@ package struct Detector: Sendable {
     var nextDeadProbe: Uptime
     var nextSync: Uptime
     var parkedRemaining: Duration?
+    /// This node's signature that it has left.
+    var departureSignature: [UInt8]?
     /// The moment of the event that is being handled.
     var clock: Uptime
     /// Members that report this process as a clone.
@@ -118,10 +121,11 @@ package struct Detector: Sendable {
     }
 
     package init(
-        node: NodeID, incarnation: UInt64, nonce: UInt64, settings: DetectorSettings = DetectorSettings(),
-        now: Uptime
+        cluster: ClusterID, node: NodeID, incarnation: UInt64, nonce: UInt64,
+        settings: DetectorSettings = DetectorSettings(), now: Uptime
     ) {
         precondition(nonce != 0, "nonce 0 says that none is known")
+        self.cluster = cluster
         self.node = node
         self.incarnation = incarnation
         self.nonce = nonce
@@ -258,7 +262,8 @@ package struct Detector: Sendable {
     var ownClaim: Claim {
         Claim(
             node: node, incarnation: incarnation, refutation: refutation, state: ownState,
-            remaining: ownState == .parked ? parkedRemaining : nil)
+            remaining: ownState == .parked ? parkedRemaining : nil,
+            signature: ownState == .left ? departureSignature : nil)
     }
 
     mutating func changeOwnClaim(_ change: (inout Detector) -> Void) {

@@ -235,6 +235,9 @@ nonisolated struct Chappe_Cluster_Claim: Sendable {
   /// Clears the value of `remaining`. Subsequent reads from it will return its default value.
   mutating func clearRemaining() {self._remaining = nil}
 
+  /// The member's own signature, if it has left.
+  var signature: Data = Data()
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -659,7 +662,7 @@ nonisolated extension Chappe_Cluster_Empty: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Chappe_Cluster_Claim: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Claim"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}incarnation\0\u{1}refutation\0\u{1}state\0\u{1}accuser\0\u{1}remaining\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}incarnation\0\u{1}refutation\0\u{1}state\0\u{1}accuser\0\u{1}remaining\0\u{1}signature\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -673,6 +676,7 @@ nonisolated extension Chappe_Cluster_Claim: SwiftProtobuf.Message, SwiftProtobuf
       case 4: try { try decoder.decodeSingularUInt32Field(value: &self.state) }()
       case 5: try { try decoder.decodeSingularBytesField(value: &self.accuser) }()
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self._remaining) }()
+      case 7: try { try decoder.decodeSingularBytesField(value: &self.signature) }()
       default: break
       }
     }
@@ -701,6 +705,9 @@ nonisolated extension Chappe_Cluster_Claim: SwiftProtobuf.Message, SwiftProtobuf
     try { if let v = self._remaining {
       try visitor.visitSingularUInt64Field(value: v, fieldNumber: 6)
     } }()
+    if !self.signature.isEmpty {
+      try visitor.visitSingularBytesField(value: self.signature, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -711,6 +718,7 @@ nonisolated extension Chappe_Cluster_Claim: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.state != rhs.state {return false}
     if lhs.accuser != rhs.accuser {return false}
     if lhs._remaining != rhs._remaining {return false}
+    if lhs.signature != rhs.signature {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

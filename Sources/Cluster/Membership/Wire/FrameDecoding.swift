@@ -84,7 +84,8 @@ extension Frame {
         return Claim(
             node: try node(said.node), incarnation: said.incarnation, refutation: said.refutation,
             state: try state(said.state), accuser: said.accuser.isEmpty ? nil : try node(said.accuser),
-            remaining: said.hasRemaining ? span(said.remaining) : nil)
+            remaining: said.hasRemaining ? span(said.remaining) : nil,
+            signature: said.signature.isEmpty ? nil : Array(said.signature))
     }
 
     private static func lastSeen(_ seen: Chappe_Cluster_LastSeen) throws(FrameError) -> LastSeen {

@@ -65,6 +65,7 @@ extension Frame {
         if let remaining = claim.remaining {
             message.remaining = UInt64(clamping: remaining.wholeMilliseconds)
         }
+        if let signature = claim.signature { message.signature = data(signature) }
         return message
     }
 
