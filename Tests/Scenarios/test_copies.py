@@ -137,8 +137,7 @@ def test_new_and_upgraded_stores_compress_mail_and_copies(world):
 def test_void_copies_without_a_successor_wait_for_the_operator(world):
     owner, holder = world.cluster(2)
     # The witness lets the owner void the term, and takes no new copies.
-    witness = world.machine().start(ready=False)
-    witness.must(*owner.must("join-cmd", "--witness").split()[1:], "--name", witness.name)
+    witness = world.witness(owner)
     world.await_etcd([owner, holder, witness])
     sent = queue_copied(world, owner, [holder])
     earlier = len(owner.events(action="copies-void"))

@@ -210,8 +210,7 @@ def test_a_replacement_needs_a_real_configuration_and_may_keep_its_key(world):
 
 def test_a_witness_votes_and_gets_no_mail_and_no_secret(world):
     first, second = provider(world, 2)
-    witness = world.machine().start(ready=False)
-    witness.must(*first.must("join-cmd", "--witness").split()[1:], "--name", witness.name)
+    witness = world.witness(first)
     assert "witness" in first.must("members")
     first.configure("relay: {domains: {later.example: {recipients: [anna]}}}")
     first.must("config", "apply", first.config, "--reason", "scenario")

@@ -90,8 +90,7 @@ def test_the_mail_of_an_owner_that_outlived_all_others_is_held(world):
 
 def test_a_witness_confirms_the_copies_of_a_holder_that_was_stopped(world):
     owner, holder = world.cluster(2)
-    witness = world.machine().start(ready=False)
-    witness.must(*owner.must("join-cmd", "--witness").split()[1:], "--name", witness.name)
+    witness = world.witness(owner)
     world.await_etcd([owner, holder, witness])
     sent = queue_copied(world, owner, [holder])
     holder.stop()

@@ -54,6 +54,17 @@ class Promises:
         self.uncopied.pop(node, None)
         self.usage.pop(node, None)
 
+    @property
+    def owed(self):
+        """Mail without a copy counts too, unless its disk was lost."""
+        return list(itertools.chain(self.copied, *self.uncopied.values()))
+
+    def excuse(self, sent):
+        """The message need not arrive."""
+        for messages in self.copied, *self.uncopied.values():
+            if sent in messages:
+                messages.remove(sent)
+
     # Work
 
     def add_domain(self, at, members):
@@ -115,10 +126,8 @@ class Promises:
     # At the end
 
     def undelivered(self):
-        """Mail without a copy counts too, unless its disk was lost."""
         notices = b"".join(message.content for message in self.world.remote.messages if b"Action: failed" in message.content)
-        owed = itertools.chain(self.copied, *self.uncopied.values())
-        return [sent for sent in self.missing(owed) if sent.message_id.encode() not in notices]
+        return [sent for sent in self.missing(self.owed) if sent.message_id.encode() not in notices]
 
     def missing(self, all_sent):
         return self.world.remote.missing(self.world.mailboxes.missing(all_sent))

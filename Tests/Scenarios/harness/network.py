@@ -52,6 +52,7 @@ def entries_of_healthy_lists():
 class Network(spaces.Spaces):
     def __init__(self):
         super().__init__(0)
+        self.deaf = set()
         run("ip", "address", "add", f"{GATEWAY}/24", "dev", "mail")
         for each in INTERNET:
             run("ip", "route", "add", "local", each, "dev", "lo")
@@ -68,6 +69,17 @@ class Network(spaces.Spaces):
     def add(self, number):
         super().add(number)
         run("ip", "-n", self.name(number), "route", "replace", "default", "via", GATEWAY)
+
+    def block(self, sender, receiver):
+        """Drops the packets of one direction between two nodes, until `heal`."""
+        self.deaf.add(receiver)
+        run("ip", "netns", "exec", self.name(receiver), "nft",
+            f"table ip blocked {{ chain input {{ type filter hook input priority 0; ip saddr {spaces.LINKS}.{sender} drop; }}; }}")
+
+    def heal(self):
+        super().heal()
+        while self.deaf:
+            run("ip", "netns", "exec", self.name(self.deaf.pop()), "nft", "delete table ip blocked")
 
     def processes(self, number):
         """The ids of all processes on the machine with this number."""

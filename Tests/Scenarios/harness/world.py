@@ -99,6 +99,12 @@ class World:
     def join(self, node, member, *options):
         return node.must(*self.join_line(member), "--name", node.name, "--address", node.link, *options)
 
+    def witness(self, member):
+        """A new machine that has joined as a witness."""
+        witness = self.machine().start(ready=False)
+        witness.must(*member.must("join-cmd", "--witness").split()[1:], "--name", witness.name)
+        return witness
+
     def join_line(self, member):
         return member.must("join-cmd").split()[1:]
 
@@ -131,6 +137,11 @@ class World:
     def cut(self, *nodes):
         """Drops the packets between these nodes and the others. Mail still reaches all nodes."""
         self.network.cut(*(node.number for node in nodes))
+
+    def sever(self, one, other):
+        """Drops the packets between these two nodes. Both still reach all others."""
+        self.network.block(one.number, other.number)
+        self.network.block(other.number, one.number)
 
     def heal(self):
         self.network.heal()
