@@ -156,7 +156,7 @@ def test_a_holder_that_was_down_during_a_leave_takes_nothing_over(world):
 
 
 def test_members_that_were_cut_off_learn_of_a_leave_from_a_single_member(world):
-    heir, *away, leaver = world.cluster(4, etcd=False)
+    heir, *away, leaver = world.cluster(4)
     world.cut(*away)
     wait_for(lambda: all(leaver.sees()[each.name] == "dead" for each in away), "the partition")
     leaver.must("leave")

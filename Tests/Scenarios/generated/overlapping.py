@@ -18,11 +18,7 @@ PAUSE_SECONDS = 7
 class OverlappingSteps(UnattendedSteps):
     def init(self, shape):
         size, has_witness, etcd = SHAPES[shape]
-        self.members = self.world.unite([self.first], etcd)
-        self.apply(self.first)
-        while len(self.members) < size:
-            assert self.join(self.first)
-        self.world.settle(self.members)
+        self.form_cluster(size, etcd)
         self.witnesses = [self.world.witness(self.first)] if has_witness else []
         self.members += self.witnesses
         self.world.await_votes(self.members)

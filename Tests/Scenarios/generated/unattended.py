@@ -21,13 +21,16 @@ class UnattendedSteps(Steps):
     def working(self):
         return [node for node in super().working if node not in self.cut_off]
 
-    def init(self, size):
-        """Follows the provider's guide."""
-        self.members = self.world.unite([self.first])
+    def form_cluster(self, size, etcd=None):
+        self.members = self.world.unite([self.first], etcd)
         self.apply(self.first)
         while len(self.members) < size:
             assert self.join(self.first)
         self.world.settle(self.members)
+
+    def init(self, size):
+        """Follows the provider's guide."""
+        self.form_cluster(size)
         self.world.await_votes(self.members)
         self.world.await_etcd(self.members)
         self.lines = {node: self.first.must("join-cmd", "--name", node.name).split()[1:] for node in self.members}

@@ -8,7 +8,7 @@ extension Detector {
         departureSignature = key.sign(departureText(incarnation))
     }
 
-    /// Whether the claim has a valid signature, and adds that or a later state to what is known.
+    /// Whether the claim is a validly signed departure, and this node lacks the claim or its signature.
     func isNewSignedDeparture(_ claim: Claim, known: Claim) -> Bool {
         guard let signature = claim.signature, claim.state == .left,
             claim.outweighs(known) || known.lacksSignature(of: claim)
@@ -23,7 +23,7 @@ extension Detector {
         rumours.add(told(members[place]))
     }
 
-    /// It lacks the refutation, which can still rise. A node that has left stays so until its next incarnation.
+    /// The signature covers the whole incarnation, because the leaver's refutation number can still rise.
     private func departureText(_ incarnation: UInt64) -> [UInt8] {
         var text = SignedText(.departure)
         text.add(cluster.octets)
