@@ -48,11 +48,10 @@ def test_all_lose_power_right_after_a_partition(world):
     world.await_etcd(nodes)
     sent = queue_copied(world, lost, [apart, last_contact])
     world.cut(apart)
-    wait_for(lambda: last_contact.sees()[apart.name] == "dead", "the partition")
+    wait_for(lambda: last_contact.sees()[apart.name] == "dead" and apart.sees()[lost.name] == "dead", "the partition")
     wait_for(lambda: copies(last_contact) == len(sent), "the new copies")
     world.heal()
     world.settle(nodes)
-    # The store writes in order. So after this 250, the node has also stored the end of the partition.
     sent.append(last_contact.send())
     lose_power(nodes)
     start_together([apart, last_contact])

@@ -26,6 +26,8 @@ final class OwnerWatch: Sendable {
         var stopped: Set<NodeID> = []
         /// The owners that need not be asked again.
         var known: Set<NodeID> = []
+        /// The end of the `returnTime` of each owner that is back.
+        var returning: [NodeID: Timestamp] = [:]
         /// Of this node as an owner.
         var lastContact = LastContact()
         var isStopping = false
@@ -37,12 +39,14 @@ final class OwnerWatch: Sendable {
             lastContact.update(living: new, now: now)
             // A member that is gone may have stored `outlived`, so this node needs newer answers.
             if isStopping || !living.isSubset(of: new) { known = [] }
+            known.subtract(returning.filter { $0.value <= now }.keys)
+            returning = returning.filter { new.contains($0.key) }
             defer { (known, living) = (new, new) }
             return self
         }
 
-        func sightings(
-            of owners: Set<NodeID>, working: [NodeID: Sighting], isStopping: Bool
+        mutating func sightings(
+            of owners: Set<NodeID>, working: [NodeID: Sighting], isStopping: Bool, now: Timestamp
         ) -> [NodeID: Sighting] {
             var new = stored
             for owner in owners where !living.contains(owner) || isStopping {
@@ -50,12 +54,21 @@ final class OwnerWatch: Sendable {
             }
             for (owner, answer) in working {
                 let isOutlived = isStopping || answer.kind == .outlived
-                new[owner] = isOutlived ? Sighting(kind: .outlived, at: answer.at) : Sighting()
+                let end = returning.removeValue(forKey: owner) ?? now + returnTime
+                if !isOutlived, stored[owner]?.kind == .watched, now < end {
+                    // Without a time, it confirms nothing about an owner that can deliver alone.
+                    (new[owner], returning[owner]) = (Sighting(kind: .watched), end)
+                } else {
+                    new[owner] = isOutlived ? Sighting(kind: .outlived, at: answer.at) : Sighting()
+                }
             }
             return new
         }
     }
 
+    /// † A node still stores `watched` for this long after the owner's return. So the owner's last contact drops its
+    /// `outlived` first, and a loss of power in between makes no copy doubtful.
+    static let returnTime = Duration.seconds(10)
     private static let retryInterval = Duration.milliseconds(500)
 
     /// Request it when the members change.
@@ -147,12 +160,15 @@ final class OwnerWatch: Sendable {
                 state.met[owner] = Sighting(kind: .watched, at: answer.at)
             }
             state.lastContact.untold.subtract(answers.keys)
-            return state.sightings(of: owners, working: working, isStopping: old.isStopping)
+            return state.sightings(of: owners, working: working, isStopping: old.isStopping, now: now)
         }
         let isStored = await store(new)
         let open = isStored ? asked.subtracting(working.keys) : living
-        state.withLock { $0.known.subtract(open) }
-        return isStored && open.isEmpty && told.isSubset(of: answers.keys) && !old.lastContact.isPending
+        let isWaiting = state.withLock { state in
+            state.known.subtract(open)
+            return !state.returning.isEmpty || state.lastContact.isPending
+        }
+        return isStored && open.isEmpty && told.isSubset(of: answers.keys) && !isWaiting
     }
 
     private func store(_ new: [NodeID: Sighting]) async -> Bool {

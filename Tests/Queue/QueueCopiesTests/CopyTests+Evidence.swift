@@ -87,6 +87,33 @@ extension CopyTests {
     }
 
     @Test(
+        "after a partition, a member confirms the copies until the last contact has had time to learn of its return",
+        arguments: [false, true])
+    func observerAfterPartition(isLate: Bool) async throws {
+        try await acceptAndCopy()
+        for node in nodes { await node.service.stepMembers() }
+        cluster.setAlive(false, member: 0)
+        await nodes[1].service.stepMembers()
+        for index in 0...1 { cluster.setAlive(index == 0, member: index) }
+        await owner.service.stepMembers()
+        cluster.clock.advance(by: LastContact.togetherTime)
+        for node in [owner, holder] { await node.service.stepMembers() }
+        // The holder goes down before the owner tells it of the return.
+        cluster.setAlive(true, member: 1)
+        await nodes[1].service.stepMembers()
+        cluster.clock.advance(by: isLate ? OwnerWatch.returnTime : .seconds(1))
+        await nodes[1].service.stepMembers()
+        cluster.setAlive(false, member: 0)
+        let (observer, restarted) = (
+            try Node(1, of: cluster, zone: "west", disk: nodes[1].disk), try restartHolder()
+        )
+        cluster.clock.advance(by: .seconds(5))
+        await work(restarted)
+        await evictOwner(at: [restarted, observer])
+        #expect(holds(at: holder) == (isLate ? ["take-over"] : []))
+    }
+
+    @Test(
         "after a holder's stop, only a member that has reached the owner since then confirms the copies",
         arguments: [false, true])
     func observerAfterStop(isCutOff: Bool) async throws {
