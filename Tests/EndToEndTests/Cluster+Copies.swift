@@ -7,7 +7,9 @@ extension Cluster {
 
     /// It counts the whole cluster's mail, because the holders take over from a slow owner.
     func awaitCopies(_ count: Int) throws {
-        try nodes[0].wait(until: "doctor", prints: " \(count) messages have one owner and a living copy")
+        try nodes[0].wait(
+            until: "doctor",
+            prints: " \(count == 1 ? "1 message has" : "\(count) messages have") one owner and a living copy")
     }
 
     /// Returns when this many messages have arrived, and the members are healthy and have neither mail nor copies.

@@ -41,7 +41,7 @@ package struct CampaignNotices: Sendable {
         try await dispatcher.sendNotice(
             to: postmaster,
             subject:
-                "\(node) holds \(held.count) \(held.count == 1 ? "message" : "messages") as part of a campaign",
+                "\(node) holds \(held.count.counted("message")) as part of a campaign",
             lines: Self.lines(held), id: ids.next(at: now))
         told.formUnion(held.map(\.id))
         lastSent = now

@@ -89,7 +89,6 @@ package struct HostReport: Sendable, Codable {
 
     /// The report as text, for the terminal and for the notice. It quotes the sender.
     package var lines: [String] {
-        func counted(_ count: Int, _ noun: String) -> String { "\(count) \(noun)\(count == 1 ? "" : "s")" }
         let hour = host.lastHour
         let isPartly = host.restriction == .none && host.restrictedParts != nil
         let state = isPartly ? "some of its mail is restricted" : host.stateText
@@ -103,24 +102,24 @@ package struct HostReport: Sendable, Codable {
         lines += (host.restrictedParts ?? []).map { "  restricted: \($0)" }
         if let used = host.strangers, let limit = host.strangerLimit, InsideSender(host.sender)?.subset == nil
         {
-            lines.append("  \(counted(used, "stranger")) in the last 24 hours; the allowance is \(limit)")
+            lines.append("  \(used.counted("stranger")) in the last 24 hours; the allowance is \(limit)")
         }
         let isPart = InsideSender(host.sender)?.isClient == false
         lines += [
             "", "Last hour, on all nodes:",
-            "  \(counted(hour.messages, "message")): \(hour.spam) like spam, \(hour.viruses) with a virus, \(hour.traps) to a trap",
-            "  \(counted(hour.recipients, "recipient"))\(isPart ? "" : " (limit \(host.recipientLimit) outside)"): \(hour.ownRecipients ?? 0) our own, \(hour.newRecipients) new, \(hour.unknownRecipients) unknown",
+            "  \(hour.messages.counted("message")): \(hour.spam) like spam, \(hour.viruses) with a virus, \(hour.traps) to a trap",
+            "  \(hour.recipients.counted("recipient"))\(isPart ? "" : " (limit \(host.recipientLimit) outside)"): \(hour.ownRecipients ?? 0) our own, \(hour.newRecipients) new, \(hour.unknownRecipients) unknown",
             "  HELO names: \(hour.helloNames.count), sender domains: \(hour.senderDomains.count)"
                 + (hour.countries.isEmpty
                     ? "" : ", countries: \(hour.countries.sorted().joined(separator: " "))"),
         ]
         if let usual = host.usual {
-            lines.append("  its busiest hour before today had \(counted(usual.recipients, "recipient"))")
+            lines.append("  its busiest hour before today had \(usual.recipients.counted("recipient"))")
         }
         if !history.isEmpty { lines += ["", "History:"] + history.map { "  " + $0.text } }
         lines += ["", "Nodes:"]
         lines += nodes.map {
-            "  \($0.name): \(counted($0.held, "message")) held, \($0.stopped) stopped by the filter, \(counted($0.deferred, "recipient")) deferred"
+            "  \($0.name): \($0.held.counted("message")) held, \($0.stopped) stopped by the filter, \($0.deferred.counted("recipient")) deferred"
         }
         lines += unanswered.sorted { $0.key < $1.key }.map { "  \($0.key) did not answer: \($0.value)" }
         let messages = nodes.flatMap { node in node.messages.map { (node.name, $0) } }.sorted {

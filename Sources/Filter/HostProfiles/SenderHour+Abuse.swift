@@ -1,3 +1,5 @@
+import MailValues
+
 /// From evidence to signs. One message, one template and one file count once.
 extension SenderHour {
     private typealias Step = (count: Int, percent: Int, points: Int)
@@ -65,7 +67,7 @@ extension SenderHour {
         let author = all.distinct(\.address) == 1 ? first.address.map { " from \($0)" } : nil
         return Sign(
             .viruses, points: points,
-            "\(files) infected \(files == 1 ? "file" : "files")\(author ?? "")"
+            "\(files.counted("infected file"))\(author ?? "")"
                 + (targets > 1 ? ", in \(targets) messages" : ""))
     }
 
@@ -73,7 +75,7 @@ extension SenderHour {
         let count = min(all.distinct(\.item), all.distinct(\.message))
         return Sign(
             .traps, points: Self.points(count, of: messages, [(1, 0, 1), (2, 10, 3), (3, 10, 4)]),
-            "mail to \(count) spam \(count == 1 ? "trap" : "traps")")
+            "mail to \(count.counted("spam trap"))")
     }
 
     private func unknownRecipients(_ all: [Evidence], of part: SenderPart?) -> Sign? {

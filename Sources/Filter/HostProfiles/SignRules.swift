@@ -1,3 +1,5 @@
+import MailValues
+
 /// Finds the signs of abuse in one hour of a sender. `ops/runbooks/hosts.md` has the same figures as a table.
 package struct SignRules: Sendable, Equatable {
     /// A sender may exceed its busiest hour by this factor.
@@ -82,7 +84,7 @@ package struct SignRules: Sendable, Equatable {
         let known = hour.usual?.countries ?? []
         let new = hour.activity.countries.count { !known.contains($0) }
         guard new >= (known.isEmpty ? 3 : 1) else { return nil }
-        let text = "logins from \(new) new \(new == 1 ? "country" : "countries")"
+        let text = "logins from \(new.counted("new country", "new countries"))"
         if known.isEmpty { return Sign(.change, points: 0, text) }
         return new >= 3 ? Sign(.countries, points: 3, text) : Sign(.change, points: 1, text)
     }

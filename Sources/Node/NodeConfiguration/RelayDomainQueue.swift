@@ -19,7 +19,7 @@ package struct RelayDomainQueue: Codable, Sendable {
         let removed = messages.filter { !own.accepts(Domain($0.key)) }
             .sorted { ($1.value, $0.key) < ($0.value, $1.key) }
         var texts = removed.prefix(Self.findingsMost).map { domain, count in
-            "\(domain) is removed, and has \(count) queued \(count == 1 ? "message" : "messages"). The node holds "
+            "\(domain) is removed, and has \(count.counted("queued message")). The node holds "
                 + "this mail until you add the domain again, or release, bounce or delete it: "
                 + "`chappe queue ls --domain \(domain)`"
         }

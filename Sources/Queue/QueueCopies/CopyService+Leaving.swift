@@ -47,7 +47,7 @@ extension CopyService {
     }
 
     private func lastCopies(_ holding: CopyHolder.Holding) -> String {
-        "\(context.cluster.ownMember.name) may have the last copies of \(holding.count) messages of "
+        "\(context.cluster.ownMember.name) may have the last \(holding.count == 1 ? "copy" : "copies") of \(holding.count.counted("message")) of "
             + "\(name(of: holding)), which is not running"
     }
 
@@ -104,7 +104,7 @@ extension CopyService {
         }
         if let problem = leaveObstacle { return "\(problem.message): \(problem.advice ?? "")" }
         return holder.holdings.first(where: isAwaited).map {
-            "\($0.count) messages of \(name(of: $0)) still have their only copy here; see `chappe copies`"
+            "\($0.count.counted("message")) of \(name(of: $0)) still \($0.count == 1 ? "has its" : "have their") only copy here; see `chappe copies`"
         }
     }
 

@@ -26,8 +26,8 @@ extension CopyService {
         }
         let uncopied = counts.uncopied
         let note = NodeStatus.Problem(
-            .ok, "\(uncopied) queued messages have no second copy",
-            advice: "they get one when a member can take it; see `chappe copies`")
+            .ok, "\(uncopied.counted("queued message has", "queued messages have")) no second copy",
+            advice: "copies are made when a member can take them; see `chappe copies`")
         return [refusals, waitingMessages, unclaimedMessages, waitingCopies, takeOvers].flatMap { $0 }
             + (uncopied == 0 ? [] : [note])
     }
@@ -75,16 +75,19 @@ extension CopyService {
                 .map { ($0.holder, $0.tally.all - $0.tally.finished) }.filter { $0.1 > 0 }
         }
         return links.map { holder, count in
-            guard context.member(holder) != nil else {
+            let isMember = context.member(holder) != nil
+            let what =
+                "\(count.counted("message waits", "messages wait")), because "
+                + "\(isMember ? context.name(of: holder) : "a former member") may have taken \(count == 1 ? "it" : "them") over"
+            guard isMember else {
                 return NodeStatus.Problem(
-                    .degraded, "\(count) messages wait, because a former member may have taken them over",
+                    .degraded, what,
                     advice:
                         "start the members that are down; if several are lost for good, see runbooks/copies.md"
                 ).alerting(.waitingMail, about: [context.name(of: holder)])
             }
             return NodeStatus.Problem(
-                .degraded,
-                "\(count) messages wait, because \(context.name(of: holder)) may have taken them over",
+                .degraded, what,
                 advice:
                     "start that member or most of the others, or repair the link; if several are lost for good, see runbooks/copies.md"
             ).alerting(.waitingMail, about: [context.name(of: holder)])
@@ -104,30 +107,33 @@ extension CopyService {
     private var waitingCopies: [NodeStatus.Problem] {
         holder.waitingCopies.map { holding in
             let name = context.name(of: holding.owner)
-            let copies = "this node has copies of \(holding.count) messages of \(name)"
+            let (messages, them) = (holding.count.counted("message"), holding.count == 1 ? "it" : "them")
+            let copies = "this node has \(holding.count == 1 ? "a copy" : "copies") of \(messages) of \(name)"
             guard context.member(holding.owner) != nil else {
                 return .init(
                     .degraded,
-                    "this node has not yet taken over \(holding.count) messages of an evicted member",
+                    "this node has not yet taken over \(messages) of an evicted member",
                     advice: "wait a minute, and keep this node running")
             }
             let advice = Self.advice(forAbsent: name)
             guard holding.stale == 0 else {
                 return NodeStatus.Problem(
                     .degraded,
-                    "the copies of \(holding.stale) messages of \(name) may be out of date, so they wait",
-                    advice: "\(advice), which offers to release them"
+                    holding.stale == 1
+                        ? "the copy of 1 message of \(name) may be out of date, so it waits"
+                        : "the copies of \(holding.stale) messages of \(name) may be out of date, so they wait",
+                    advice: "\(advice), which offers to release the mail"
                 ).alerting(.waitingMail, about: [name])
             }
             // `status` reports a member that is dead. One that is parked needs no operator.
             guard holding.isTimed else {
-                return .init(.ok, "\(copies), and delivers them only after its eviction")
+                return .init(.ok, "\(copies), and delivers \(them) only after its eviction")
             }
             guard holding.waitsForMembers else {
-                return .init(.ok, "\(copies), and delivers them when its time is over")
+                return .init(.ok, "\(copies), and delivers \(them) when that member's time is over")
             }
             return NodeStatus.Problem(
-                .degraded, "\(copies), and cannot deliver them until most members agree", advice: advice
+                .degraded, "\(copies), and cannot deliver \(them) until most members agree", advice: advice
             ).alerting(.waitingMail, about: [name])
         }
     }

@@ -213,7 +213,10 @@ extension CopyTests {
         }
         cluster.clock.advance(by: .seconds(6))
         await work(owner)
-        #expect(owner.service.problems.contains { $0.what.contains("messages wait") } == !isFinished)
+        #expect(
+            owner.service.problems.contains {
+                $0.what == "1 message waits, because node3 may have taken it over"
+            } == !isFinished)
     }
 
     @Test("status warns while mail is refused for lack of a holder")

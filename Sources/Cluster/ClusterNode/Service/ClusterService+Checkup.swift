@@ -123,20 +123,20 @@ extension ClusterService {
                 ? .init(.ok, "no member has sent invalid data")
                 : .init(
                     .degraded,
-                    "\(strange) \(strange == 1 ? "frame or fact was" : "frames or facts were") refused as malformed or not authentic",
+                    "\(strange.counted("frame or fact was", "frames or facts were")) refused as malformed or not authentic",
                     advice: "the `cluster` events in the event log name the senders"))
         if refusals.otherVersion > 0 {
             findings.append(
                 .init(
                     .degraded,
-                    "\(refusals.otherVersion) \(refusals.otherVersion == 1 ? "frame of another version was" : "frames of another version were") not understood",
+                    "\(refusals.otherVersion.counted("frame of another version was", "frames of another version were")) not understood",
                     advice: "compare the versions in `chappe members`"))
         }
         if refusals.overflow > 0 {
             findings.append(
                 .init(
                     .degraded,
-                    "\(refusals.overflow) \(refusals.overflow == 1 ? "frame was" : "frames were") dropped: a member sent more than its limit",
+                    "\(refusals.overflow.counted("frame was", "frames were")) dropped: a member sent more than its limit",
                     advice: "check `chappe members` and each member's network traffic"))
         }
         let statistics = member.driver.transport.statistics
@@ -168,7 +168,7 @@ extension ClusterService {
             findings.append(
                 .init(
                     .ok,
-                    "\(atJoinPort) \(atJoinPort == 1 ? "connection" : "connections") to the join port did not know this node's key",
+                    "\(atJoinPort.counted("connection")) to the join port did not know this node's key",
                     advice:
                         "possible causes: a token for another member, a token from before a key rotation, or a port scan"
                 ))
@@ -186,11 +186,14 @@ extension ClusterService {
                     .ok,
                     queued == 0
                         ? "no message is queued here"
-                        : "all \(queued) queued messages have a copy on another member")
+                        : queued == 1
+                            ? "the queued message has a copy on another member"
+                            : "all \(queued) queued messages have a copy on another member")
                 : .init(
-                    .critical, "\(queued - copied) queued messages have no copy elsewhere",
-                    advice: obstacle.map { "they stay here and cannot be handed over: \($0)" }
-                        ?? "they wait here until the node is back; `chappe leave` hands them over"))
+                    .critical,
+                    "\((queued - copied).counted("queued message has", "queued messages have")) no copy elsewhere",
+                    advice: obstacle.map { "the mail stays here and cannot be handed over: \($0)" }
+                        ?? "the mail waits here until the node is back; `chappe leave` hands it over"))
         guard let member else {
             return findings + [.init(.critical, "no other node accepts mail", advice: "`chappe join-cmd`")]
         }

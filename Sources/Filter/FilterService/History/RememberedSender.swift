@@ -52,13 +52,12 @@ struct RememberedSender {
     }
 
     private var account: String {
-        func counted(_ count: Int, _ noun: String) -> String { "\(count) \(noun)\(count == 1 ? "" : "s")" }
         var text = "\(name.text) has no history here"
         if let history {
             text = "\(name.text) has written to us since \(history.since.rfc3339.prefix(10)): "
             text +=
-                "\(counted(history.goodWeeks, "full week")) with only good mail, \(history.spamWeeks) with spam, "
-            text += "good mail to at least \(counted(history.recipientsLeast, "recipient"))"
+                "\(history.goodWeeks.counted("full week")) with only good mail, \(history.spamWeeks) with spam, "
+            text += "good mail to at least \(history.recipientsLeast.counted("recipient"))"
         }
         if lessons.good + lessons.spam > 0 { text += "; lessons: \(lessons.good) good, \(lessons.spam) spam" }
         return text

@@ -82,7 +82,7 @@ package final class ReportReader: MailResponder {
                 451, EnhancedStatus(4, 3, 0), "The filter cannot learn now, try again later")
         }
         let reason =
-            "\(lessons.count) attached \(lessons.count == 1 ? "message" : "messages") taught as \(isSpam ? "spam" : "good mail")"
+            "\(lessons.count.counted("attached message")) taught as \(isSpam ? "spam" : "good mail")"
         judgement.groups = [RecipientGroup(recipients: [0], .discard(reason: reason))]
         return judgement
     }

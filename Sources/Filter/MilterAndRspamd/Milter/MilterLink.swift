@@ -103,7 +103,7 @@ final class MilterLink {
             message.finishChanges()
             result.message = message
             if let holdReason { result.holds.append((settings.name, holdReason, false)) }
-            let changed = changes == 0 ? "" : " with \(changes) \(changes == 1 ? "change" : "changes")"
+            let changed = changes == 0 ? "" : " with \(changes.counted("change"))"
             result.notes.append("\(settings.name): \(result.refusal == nil ? "passed" + changed : "refused")")
         }
     }

@@ -256,7 +256,7 @@ extension RelayNode: AdminBackend, HealthSource {
     static func problems(held: [HoldingCheck: Int]) -> [NodeStatus.Problem] {
         [HoldingCheck.failedMilter, .filter, .milter].compactMap { check -> NodeStatus.Problem? in
             guard let count = held[check], count > 0 else { return nil }
-            let what = "\(count) \(count == 1 ? "message is" : "messages are") held"
+            let what = "\(count.counted("message is", "messages are")) held"
             let list = "`chappe queue ls --held-by \(check.owner)`"
             guard check == .failedMilter else {
                 return NodeStatus.Problem(

@@ -60,7 +60,7 @@ extension RelayNode: CopyHost {
             let filter = "--held-by \(check.owner)"
             return NodeStatus.Problem(
                 .degraded,
-                "\(count) \(count == 1 ? "message is" : "messages are") held by \(check.owner), and may have been delivered already",
+                "\(count.counted("message is", "messages are")) held by \(check.owner), and may have been delivered already",
                 advice:
                     "list it with `chappe queue ls \(filter)`, and run `chappe queue sort` (\(Runbook.restoreBackup.path)); "
                     + "`chappe queue release \(filter)` sends all of it, and some may then arrive twice"
@@ -81,20 +81,21 @@ extension RelayNode: CopyHost {
         let faults = members.flatMap { name, counts in
             [
                 (
-                    counts.uncopied, "have no living copy",
+                    counts.uncopied, "\(counts.uncopied == 1 ? "has" : "have") no living copy",
                     "start the members that are down, free space on them, or upgrade them"
                 ),
                 (
-                    counts.doubled ?? 0, "are queued on another member too",
+                    counts.doubled ?? 0, "\(counts.doubled == 1 ? "is" : "are") queued on another member too",
                     "compare `chappe queue ls` and `chappe quarantine ls`, and delete them on only one of the two"
                 ),
             ].filter { $0.0 > 0 }.map {
-                Checkup.Finding(.degraded, "\($0) messages of \(name) \($1)", advice: $2)
+                Checkup.Finding(.degraded, "\($0.counted("message")) of \(name) \($1)", advice: $2)
             }
         }
         let copied = members.reduce(0) { $0 + $1.value.copied }
         return faults.isEmpty && copied > 0
-            ? [.init(.ok, "\(copied) messages have one owner and a living copy")] : faults
+            ? [.init(.ok, "\(copied.counted("message has", "messages have")) one owner and a living copy")]
+            : faults
     }
 
     package var isConfirmed: Bool { !dispatcher.isOnHold }

@@ -203,7 +203,7 @@ extension RelayNode {
     }
 
     private static func duplicatesWarning(_ count: Int) -> String {
-        "\(count) \(count == 1 ? "message" : "messages") taken back from an evicted receiver may be delivered twice"
+        "\(count.counted("message")) taken back from an evicted receiver may be delivered twice"
     }
 
     private func words(for obstacle: LeavingNode.Obstacle) async -> String {
@@ -246,7 +246,8 @@ extension RelayNode {
                 .degraded,
                 "has left its cluster, and accepts no mail"
                     + (rest == 0
-                        ? "" : "; \(rest) messages that arrived later are still delivered from here"),
+                        ? ""
+                        : "; \(rest.counted("message that arrived later is", "messages that arrived later are")) still delivered from here"),
                 advice:
                     "stop the node, join a cluster (`chappe join-cmd` on a member prints the command), or run `chappe init`"
             )

@@ -50,7 +50,7 @@ extension RelayNode {
             let count = share.marked - share.taken
             return NodeStatus.Problem(
                 .degraded,
-                "\(count) \(count == 1 ? "message waits" : "messages wait") for \(member.name), which stopped answering while the mail moved to it",
+                "\(count.counted("message waits", "messages wait")) for \(member.name), which stopped answering while the mail moved to it",
                 advice: "if this lasts, start \(member.name), or replace it if its disk is lost"
             ).alerting(.waitingMail, about: [member.name])
         }

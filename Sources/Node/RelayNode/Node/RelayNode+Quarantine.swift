@@ -1,5 +1,6 @@
 import AdminProtocol
 import Delivery
+import MailValues
 
 extension RelayNode {
     /// Nil if the quarantine is empty.
@@ -13,7 +14,8 @@ extension RelayNode {
         guard let count = quarantinedMessages else { return [] }
         return [
             .init(
-                .ok, "\(count) quarantined \(count == 1 ? "message is" : "messages are") kept on this node",
+                .ok,
+                "\(count.counted("quarantined message is", "quarantined messages are")) kept on this node",
                 advice:
                     "a release waits for its return or a take-over; before you remove it permanently, run `chappe leave`"
             )

@@ -37,7 +37,7 @@ extension RelayNode {
             return [
                 .init(
                     .degraded,
-                    "\(count) \(count == 1 ? "message is" : "messages are") held for a removed relay domain",
+                    "\(count.counted("message is", "messages are")) held for a removed relay domain",
                     advice:
                         "`chappe queue ls \(filter)`; add the domain again for the same tenant, or `chappe queue release \(filter)` "
                         + "when its MX records name the new server, or its new tenant is the same customer. "

@@ -265,7 +265,8 @@ final class RemovedDomains: MailRestriction {
             busy += report.busy
             if report.changed > 0 {
                 NodeLog.say(
-                    "warning: \(report.changed) queued messages are held by \(owner); see `chappe status`")
+                    "warning: \(report.changed.counted("queued message is", "queued messages are")) held by \(owner); see `chappe status`"
+                )
             }
         }
         return busy
