@@ -21,7 +21,7 @@ struct EtcdMember: Sendable, Equatable {
 struct EtcdSituation {
     var node: String
     var card: EtcdCard
-    /// This node is the founder, and its wait is over.
+    /// This node is the founder, and its wait is over. Its etcd has never answered, so no node has used it.
     var mayFound = false
     var hasData = false
     var isRunning = false
@@ -47,7 +47,7 @@ struct EtcdSituation {
 /// A new member starts as a learner, which has no vote. So a node that fails while it joins does not cost the quorum.
 enum EtcdStep: Equatable {
     case wait
-    /// Start an empty etcd.
+    /// Delete the data of an earlier attempt, and start an empty etcd.
     case found
     /// Start with the stored data, or join these members.
     case start(others: [EtcdMember])
@@ -83,8 +83,9 @@ enum EtcdStep: Equatable {
 
     private static func stepWithoutQuorum(_ situation: EtcdSituation) -> Self {
         if situation.isRunning { return .wait }
-        if situation.hasData { return .start(others: []) }
+        // † An etcd that was stopped in its first moments has a log without a member, and never elects a leader.
         if situation.mayFound { return .found }
+        if situation.hasData { return .start(others: []) }
         // If no other node has data either, `Founding` then makes a new etcd.
         return situation.card.role == .voter ? .become(.joining) : .wait
     }

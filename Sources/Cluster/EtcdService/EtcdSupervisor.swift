@@ -249,6 +249,7 @@ struct EtcdSupervisor {
 
     private mutating func start(_ view: EtcdView, others: [EtcdMember]?) throws(EtcdFailure) {
         guard failures.mayRetry(now: now) else { return }
+        if others == nil { try service.folder.eraseData(except: nil) }
         process = try EtcdProcess(
             view.setup, others: others, program: service.settings.program, in: service.folder, now: now)
     }

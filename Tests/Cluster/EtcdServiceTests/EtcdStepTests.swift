@@ -38,7 +38,7 @@ struct EtcdStepTests {
         "each situation has one next step",
         arguments: [
             Case(.joining, "founder", nil, .found),
-            Case(.joining, "founder data", nil, .start(others: [])),
+            Case(.joining, "founder data", nil, .found),
             Case(.joining, "founder data running", [own], .become(.voter)),
             Case(.joining, "", nil, .wait),
             Case(.joining, "", [other], .addLearner),

@@ -95,6 +95,21 @@ struct EtcdSupervisorTests {
         }
     }
 
+    @Test("a founder begins again if its etcd was killed before it had stored its own membership")
+    func interruptedFounding() async throws {
+        try await onOwnThread {
+            let node = try SupervisedNode()
+            try node.found()
+            node.round()
+            try SupervisedNode.wait(until: "etcd has its log") { node.hasData }
+            kill(try node.takeProcess(), SIGKILL)
+            try node.run(until: "the end is seen") { node.problem.contains("signal 9") }
+            try node.removeEntries()
+            node.clock.advance(by: .seconds(1))
+            try node.run(until: "the founder votes") { node.role == .voter }
+        }
+    }
+
     @Test("a second coordinator joins and gets a vote, and deletes its data when it has left")
     func joinsAndLeaves() async throws {
         try await onOwnThread {
@@ -217,6 +232,20 @@ struct EtcdSupervisorTests {
 }
 
 extension SupervisedNode {
+    /// Leaves etcd's data as it is before the first entry. Its log then has only its three initial records.
+    fileprivate func removeEntries() throws {
+        let member = service.folder.data(of: service.generation) + "/member"
+        let log = open(member + "/wal/0000000000000000-0000000000000000.wal", O_RDWR)
+        defer { close(log) }
+        var end = 0
+        for _ in 0..<3 {
+            var length: UInt32 = 0
+            try #require(pread(log, &length, 4, end) == 4)
+            end += 8 + (Int(UInt32(littleEndian: length)) + 7) / 8 * 8
+        }
+        try #require(ftruncate(log, end) == 0 && unlink(member + "/snap/db") == 0)
+    }
+
     /// Returns whether a round starts the program. If so, it runs rounds until the supervisor has seen the end.
     fileprivate func roundUntilEnd() throws -> Bool {
         guard round() else { return false }

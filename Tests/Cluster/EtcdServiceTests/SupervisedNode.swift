@@ -131,7 +131,7 @@ final class SupervisedNode {
         return try #require(process)
     }
 
-    private static func wait(until what: @autoclosure () -> String, _ condition: () throws -> Bool) throws {
+    static func wait(until what: @autoclosure () -> String, _ condition: () throws -> Bool) throws {
         let deadline = ContinuousClock.now + .seconds(120)
         while try !condition() {
             guard .now < deadline else { throw TimedOut(what: what()) }
