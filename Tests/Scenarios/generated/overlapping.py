@@ -7,6 +7,7 @@ from harness import PATIENCE, wait_for
 
 from .promises import holds_soon
 from .run import Run
+from .steps import SLOW_SYNC
 from .unattended import UnattendedSteps
 
 # The members that take mail, whether a witness joins them, and the `etcd` of `World.unite`.
@@ -26,7 +27,7 @@ class OverlappingSteps(UnattendedSteps):
             self.world.await_etcd(self.members)
         self.add_customer()
         self.has_cuts, self.has_lost_disk = False, False
-        self.deleted = []
+        self.deleted, self.lagging = [], set()
         self.send()
 
     @property
@@ -58,7 +59,31 @@ class OverlappingSteps(UnattendedSteps):
         self.world.sever(one, other)
         self.has_cuts = True
 
+    def block(self, sender, receiver):
+        self.world.network.block(sender.number, receiver.number)
+        self.has_cuts = True
+
+    def lag(self, node):
+        """The disk stays slow until `heal`."""
+        node.slow_disk(SLOW_SYNC)
+        self.lagging.add(node)
+
+    def blackout(self):
+        """All machines lose power together. Those that were running start again."""
+        nodes = self.running + sorted(self.frozen, key=str)
+        for node in nodes:
+            node.freeze()
+        for node in nodes:
+            node.kill()
+        self.frozen.clear()
+        for node in nodes:
+            node.launch()
+        for node in nodes:
+            node.await_start(ready=False)
+
     def heal(self):
+        while self.lagging:
+            self.lagging.pop().slow_disk(0)
         self.world.heal()
         self.cut_off, self.has_cuts = set(), False
 
@@ -120,10 +145,13 @@ class OverlappingRun(Run):
             (2, "freeze", running),
             (3, "cut", [node for node in running if node not in steps.cut_off]),
             (4, "sever", [f"{one} {other}" for one, other in itertools.combinations(steps.members, 2)]),
+            (3, "block", [f"{one} {other}" for one, other in itertools.permutations(steps.members, 2)]),
+            (2, "lag", [node for node in running if node not in steps.lagging]),
+            (2, "blackout", [""] * (len(running) > 1)),
             (3, "wipe", [] if steps.has_lost_disk else steps.members),
             (5 * len(stopped), "start", stopped),
             (5 * len(steps.frozen), "thaw", sorted(steps.frozen, key=str)),
-            (5, "heal", [""] * steps.has_cuts),
+            (5, "heal", [""] * bool(steps.has_cuts or steps.lagging)),
             (3, "pause", [""] * (self.step not in ("pause", "deliver"))),
             (2, "send", [""] * bool(steps.working)),
             (5, "deliver", [""] * bool(steps.working and self.step != "deliver")),
@@ -131,6 +159,7 @@ class OverlappingRun(Run):
             # Beside a witness, a change may be on one disk.
             (1, "add-domain", [] if steps.witnesses else steps.working),
             (4, "evict", [f"{node} {at}" for node in steps.empty for at in steps.working]),
+            (2, "join", steps.working if len(steps.members) < 5 else []),
             (1, "leave", steps.working if len(steps.members) > 2 and not steps.witnesses else []),
         ]
 
