@@ -44,6 +44,18 @@ extension CopyService {
         return holder.map(context.name(of:))
     }
 
+    /// How many messages this node has given up to each member. Read it before a change, for `possibleNewOwners`.
+    package var losses: [NodeID: Int] { store.state.withLock { $0.losses } }
+
+    /// The names of the members that may have these messages, sorted.
+    ///
+    /// † A take-over that this node has learned of during the change shows only in its `losses`.
+    package func possibleNewOwners(of ids: [QueueID], since old: [NodeID: Int]) -> [String] {
+        let holders = ids.compactMap(possibleNewOwner)
+        let gainers = losses.filter { $0.value > old[$0.key, default: 0] }.keys.map(context.name(of:))
+        return Set(holders + gainers).sorted()
+    }
+
     private var refusals: [NodeStatus.Problem] {
         let now = context.uptime()
         guard store.state.withLock({ $0.refusedAt > now - Self.refusalShownFor && !$0.hasHolder(at: now) })

@@ -204,6 +204,18 @@ extension CopyTests {
         #expect(owner.service.possibleNewOwner(of: Self.id) == "node3")
     }
 
+    @Test("an owner that learns of a take-over during a deletion names the new owner")
+    func takeOverDuringChange() async throws {
+        try await acceptAndCopy()
+        await killOwner()
+        cluster.setAlive(true, member: 0)
+        let before = owner.service.losses
+        owner.service.store.commitWithoutWaiting([.remove(Self.id, chunkCount: 0, recipientCount: 2)])
+        await work(owner)
+        #expect(owner.service.possibleNewOwners(of: [Self.id], since: before) == ["node3"])
+        #expect(owner.service.possibleNewOwners(of: [Self.id], since: owner.service.losses) == [])
+    }
+
     @Test("status does not count finished mail as waiting for its holder", arguments: [true, false])
     func waitingCount(isFinished: Bool) async throws {
         try await acceptAndCopy()

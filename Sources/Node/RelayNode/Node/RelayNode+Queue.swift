@@ -83,6 +83,7 @@ extension RelayNode {
         let fits: @Sendable (QueueItem) -> Bool = { request.filter.matches(QueueEntry($0), now: now) }
         let refusals =
             action == .release && !request.dryRun ? try await scanBeforeRelease(selection, where: fits) : [:]
+        let losses = copies.losses
         let report = try await carryOut(order, on: selection) { refusals[$0.envelope.id] == nil && fits($0) }
         if !request.dryRun { metrics.operatorActions.increment() }
         guard refusals.isEmpty else { throw Self.problem(unreleased: refusals, released: report.changed) }
@@ -93,12 +94,12 @@ extension RelayNode {
         if !request.dryRun, report.changed > 0, action != .release, action != .retry {
             let names = await copies.flush()
             answer.holdersBehind = names.isEmpty ? nil : names
-            let owners = Set(report.ids.compactMap(copies.possibleNewOwner)).sorted().joined(separator: ", ")
+            let owners = copies.possibleNewOwners(of: report.ids, since: losses).joined(separator: ", ")
             guard owners.isEmpty else {
                 throw AdminProblem(
                     .unavailable,
                     "the change is stored only on this node, and \(owners) may have taken the mail over",
-                    advice: "run the command there too")
+                    advice: "repeat the command on the other members, or with `--all-nodes`")
             }
         }
         return answer

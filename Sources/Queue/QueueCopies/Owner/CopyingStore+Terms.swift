@@ -221,6 +221,7 @@ extension CopyingStore {
             state.withLock { state in
                 for id in own { state.set(id, to: nil) }
                 state.possibleDuplicates += duplicates
+                state.losses[member, default: 0] += free.count
             }
             for copy in kept { host.schedule(copy, content: []) }
             if duplicates > 0 { context.record("possible-duplicates", about: member, count: duplicates) }

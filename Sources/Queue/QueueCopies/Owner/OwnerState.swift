@@ -31,6 +31,8 @@ struct OwnerState {
     var unscheduled: Set<QueueID> = []
     var giverDownSince: [Envelope.Handover: Timestamp] = [:]
     var possibleDuplicates = 0
+    /// How many messages this process has given up to each member.
+    var losses: [NodeID: Int] = [:]
     /// When mail with `copies: require` last found no holder.
     var refusedAt = Timestamp.longAgo
     private var turn = (link: 0, left: 0, end: Timestamp.longAgo)
