@@ -55,7 +55,7 @@ extension CampaignWatch {
     package var problems: [NodeStatus.Problem] {
         let count = knowledge.campaigns().count { $0.order == nil && knowledge.isInForce($0.fingerprint) }
         guard count > 0 else { return [] }
-        let subject = "\(count.counted("recognised campaign holds", "recognised campaigns hold"))"
+        let subject = count.counted("recognised campaign holds", "recognised campaigns hold")
         return [
             .init(
                 .ok, "\(subject) mail, which is delivered later unless you drop it",

@@ -63,7 +63,7 @@ package final class DroppedMail: Service {
     package var problems: [NodeStatus.Problem] {
         let count = dispatcher.dropped.count
         guard count > 0 else { return [] }
-        let what = "\(count.counted("dropped message is", "dropped messages are"))"
+        let what = count.counted("dropped message is", "dropped messages are")
         return [
             .init(
                 .ok, "\(what) kept on this node, each for \(Self.keptDays) days",

@@ -132,7 +132,8 @@ extension QueueChangeCommand {
         guard let names = answer.holdersBehind else { return }
         screen.warn(
             "chappe: warning: the copies at \(names.joined(separator: ", ")) do not have this change yet; "
-                + "the mail may be sent if this node dies, stays cut off, or was taken over while it was down")
+                + "the mail may be sent if this node dies, stays cut off, or was taken over while it was down"
+        )
     }
 
     static func sentence(_ answer: QueueChangeAnswer) -> String {
