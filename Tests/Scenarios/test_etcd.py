@@ -108,7 +108,7 @@ def test_a_member_that_was_cut_off_leaves_no_connection_at_the_provider(world):
     sent = send(owner)
     wait_for(lambda: any(each.metric("chappe_copies_held") for each in holders), "the copy")
     world.cut(owner)
-    owner.await_problem("may have taken")
+    owner.await_problem("may have taken the mail over")
     spaces.run("nft", "delete table ip cut")
     world.heal()
     world.remote.wait(sent)

@@ -125,7 +125,7 @@ def test_an_owner_that_is_cut_off_does_not_rely_on_a_stopped_holder(world):
     holder.stop()
     world.cut(owner)
     # The stopped holder's promise would end by itself after 120 s.
-    wait_for(lambda: status_shows(owner, "may have taken", times=2), "the end of both promises", seconds=60)
+    wait_for(lambda: status_shows(owner, "may have taken the mail over", times=2), "the end of both promises", seconds=60)
     world.mailboxes.resume()
     owner.retry()
     holder.start()
@@ -194,7 +194,7 @@ def test_a_node_that_is_cut_off_confirms_no_change_of_mail_that_was_taken_over(w
     world.cut(owner)
     wait_for(lambda: status_shows(others[0], "has taken over the mail"), "the take-over")
     wait_for(lambda: "has no majority" in others[0].run("can-stop").stdout, "the objection of can-stop")
-    wait_for(lambda: status_shows(owner, "may have taken", times=2), "the owner's warnings")
+    wait_for(lambda: status_shows(owner, "may have taken the mail over", times=2), "the owner's warnings")
     for words in ("queue", "hold", sent[0].id), ("quarantine", "release", caught.id, "--allow-dangerous"):
         answer = owner.run(*words, "--reason", "scenario")
         assert answer.returncode != 0 and "may have taken" in answer.stderr

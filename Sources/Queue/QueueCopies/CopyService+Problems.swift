@@ -90,7 +90,7 @@ extension CopyService {
             let isMember = context.member(holder) != nil
             let what =
                 "\(count.counted("message waits", "messages wait")), because "
-                + "\(isMember ? context.name(of: holder) : "a former member") may have taken \(count == 1 ? "it" : "them") over"
+                + "\(isMember ? context.name(of: holder) : "a former member") may have taken the mail over"
             guard isMember else {
                 return NodeStatus.Problem(
                     .degraded, what,

@@ -56,7 +56,7 @@ final class OwnerWatch: Sendable {
                 let isOutlived = isStopping || answer.kind == .outlived
                 let end = returning.removeValue(forKey: owner) ?? now + returnTime
                 if !isOutlived, stored[owner]?.kind == .watched, now < end {
-                    // Without a time, it confirms nothing about an owner that can deliver alone.
+                    // Its time is 0, so it confirms no copy of an owner that can deliver alone.
                     (new[owner], returning[owner]) = (Sighting(kind: .watched), end)
                 } else {
                     new[owner] = isOutlived ? Sighting(kind: .outlived, at: answer.at) : Sighting()

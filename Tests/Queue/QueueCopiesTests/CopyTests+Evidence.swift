@@ -227,7 +227,7 @@ extension CopyTests {
         await work(owner)
         #expect(
             owner.service.problems.contains {
-                $0.what == "1 message waits, because node3 may have taken it over"
+                $0.what == "1 message waits, because node3 may have taken the mail over"
             } == !isFinished)
     }
 

@@ -68,19 +68,6 @@ class OverlappingSteps(UnattendedSteps):
         node.slow_disk(SLOW_SYNC)
         self.lagging.add(node)
 
-    def blackout(self):
-        """All machines lose power together. Those that were running start again."""
-        nodes = self.running + sorted(self.frozen, key=str)
-        for node in nodes:
-            node.freeze()
-        for node in nodes:
-            node.kill()
-        self.frozen.clear()
-        for node in nodes:
-            node.launch()
-        for node in nodes:
-            node.await_start(ready=False)
-
     def heal(self):
         while self.lagging:
             self.lagging.pop().slow_disk(0)
@@ -147,7 +134,7 @@ class OverlappingRun(Run):
             (4, "sever", [f"{one} {other}" for one, other in itertools.combinations(steps.members, 2)]),
             (3, "block", [f"{one} {other}" for one, other in itertools.permutations(steps.members, 2)]),
             (2, "lag", [node for node in running if node not in steps.lagging]),
-            (2, "blackout", [""] * (len(running) > 1)),
+            (2, "power-cut", [""] * (len(running) > 1)),
             (3, "wipe", [] if steps.has_lost_disk else steps.members),
             (5 * len(stopped), "start", stopped),
             (5 * len(steps.frozen), "thaw", sorted(steps.frozen, key=str)),

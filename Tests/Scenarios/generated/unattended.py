@@ -52,13 +52,15 @@ class UnattendedSteps(Steps):
         self.world.heal()
         self.cut_off.remove(node)
 
-    def power_cut(self, lost):
-        """All machines stop, and one has lost its disk."""
+    def power_cut(self, lost=None):
+        """All machines stop, and `lost` loses its disk. The others start again, unless they were down before."""
         for node in self.members:
             node.freeze()
         for node in self.members:
             node.kill()
-        self.wipe(lost)
+        self.frozen.clear()
+        if lost:
+            self.wipe(lost)
         for node in self.running:
             node.launch()
         for node in self.running:

@@ -132,7 +132,7 @@ extension QueueChangeCommand {
         guard let names = answer.holdersBehind else { return }
         screen.warn(
             "chappe: warning: the copies at \(names.joined(separator: ", ")) do not have this change yet; "
-                + "the mail may be sent if this node dies, stays cut off, or was taken over while it was down"
+                + "the mail may be sent if this node dies or stays cut off, or if a member has already taken it over"
         )
     }
 
