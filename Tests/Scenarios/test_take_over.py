@@ -200,6 +200,56 @@ def test_a_node_that_is_cut_off_confirms_no_change_of_mail_that_was_taken_over(w
         assert answer.returncode != 0 and "may have taken" in answer.stderr
 
 
+def test_a_node_that_has_just_started_confirms_no_deletion_before_its_holder_answers(world):
+    owner, *others = nodes = world.cluster(3)
+    world.await_etcd(nodes)
+    sent = queue_copied(world, owner, others)
+    owner.kill()
+    wait_for(lambda: all(status_shows(node, "has taken over the mail") for node in others), "the take-over")
+    world.cut(owner)
+    owner.start(ready=False)
+
+    def deletion():
+        answer = owner.run("queue", "delete", sent[0].id, "--yes", "--reason", "scenario")
+        return "still being read" not in answer.stderr and answer
+
+    answer = wait_for(deletion, "the queue")
+    assert answer.returncode != 0 and "may have taken" in answer.stderr
+
+
+def test_a_bounce_on_all_nodes_names_a_holder_that_lacks_it(world):
+    owner, *others = nodes = world.cluster(3)
+    world.await_etcd(nodes)
+    world.mailboxes.defer()
+    message = owner.send()
+    await_copies(owner, others, 1)
+    await_deferral(owner, message)
+    third, holder = sorted(others, key=copies)
+    holder.stop()
+    answer = third.run("queue", "bounce", message.id, "--all-nodes", "--yes", "--reason", "scenario")
+    assert "bounced 1 message" in answer.stdout and f"the copies at {holder.name} do not have" in answer.stderr
+
+
+def test_a_node_that_was_frozen_releases_no_mail_that_was_taken_over(world):
+    owner, *others = nodes = world.cluster(3)
+    world.await_etcd(nodes)
+    caught = owner.send(content=with_file("notes.exe", "application/octet-stream", PROGRAM))
+    await_copies(owner, others, 1)
+    holder = next(filter(copies, others))
+    owner.freeze()
+    wait_for(lambda: status_shows(holder, "has taken over the mail"), "the take-over")
+    world.sever(owner, holder)
+    owner.thaw()
+    # The command lists the quarantine first, and so gives the node time. The page and a digest's link do not.
+    answer = owner.post("quarantine/release", {"ids": [caught.id], "reason": "scenario", "allowDangerous": True})
+    assert not any(each.get("queuedAs") for each in answer["results"])
+    world.heal()
+    world.settle(nodes)
+    # The first request may still reach the holder when the link returns.
+    holder.run("quarantine", "release", caught.id, "--allow-dangerous")
+    expect_once(world, [caught], nodes)
+
+
 def test_no_mail_waits_for_a_member_that_left_while_the_third_was_dead(world):
     last, leaver, dead = nodes = world.cluster(3)
     world.await_etcd(nodes)

@@ -43,6 +43,9 @@ extension LocalQuarantine {
     ) async throws(StoreError) -> [QuarantineChangeAnswer.Item] {
         let ids = Set(order.change.ids.prefix(order.action.idsMost).compactMap { QueueID($0) }).sorted()
         let scans = try await scan(ids, for: order)
+        if order.action == .release, ids.contains(where: { possibleNewOwner($0) != nil }) {
+            await ownerCheck(())()
+        }
         var results: [QuarantineChangeAnswer.Item] = []
         var released: [(record: QuarantineRecord, content: [UInt8]?, teacher: String, tenant: String?)] = []
         let reserved = try await changing(ids) { envelope, changes throws(StoreError) in

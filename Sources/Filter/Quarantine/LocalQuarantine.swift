@@ -40,6 +40,8 @@ package final class LocalQuarantine: Sendable {
     let teach: Teacher
     /// The member that may have taken a message over.
     let possibleNewOwner = Hook<QueueID, String?> { _ in nil }
+    /// Gives a function that waits briefly until `possibleNewOwner` is up to date.
+    let ownerCheck = Hook<Void, @Sendable () async -> Void> { {} }
     /// The digest tokens of the messages read so far. With them, a reply with a made-up token reads nothing.
     let tokens = Mutex<[QueueID: [String]]>([:])
     let spamReleases = SpamReleases()

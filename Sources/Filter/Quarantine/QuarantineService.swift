@@ -60,6 +60,7 @@ package final class QuarantineService: Service {
     }
 
     package var possibleNewOwner: Hook<QueueID, String?> { local.possibleNewOwner }
+    package var ownerCheck: Hook<Void, @Sendable () async -> Void> { local.ownerCheck }
 
     /// - Parameter hostname: The domain of the digest's default sender. Nil if the filter keeps no mail back.
     package func adopt(_ given: QuarantineConfiguration, hostname: Domain? = nil) {

@@ -1,6 +1,6 @@
 package import AdminProtocol
 package import ClusterInterface
-package import MailValues
+import MailValues
 import QueueEngine
 import Synchronization
 
@@ -30,30 +30,6 @@ extension CopyService {
             advice: "copies are made when a member can take them; see `chappe copies`")
         return [refusals, waitingMessages, unclaimedMessages, waitingCopies, takeOvers].flatMap { $0 }
             + (uncopied == 0 ? [] : [note])
-    }
-
-    /// The name of the message's holder, if that may have taken it over. A change on this node then does not count.
-    package func possibleNewOwner(of id: QueueID) -> String? {
-        let now = context.uptime()
-        let holder = store.state.withLock { state -> NodeID? in
-            guard let entry = state.entries[id], entry.mayBeAtHolder else { return nil }
-            let link = state.links[entry.link]
-            if case .takenOver = link.term.state { return link.holder }
-            return link.term.isFailing && link.term.rightUntil < now ? link.holder : nil
-        }
-        return holder.map(context.name(of:))
-    }
-
-    /// How many messages this node has given up to each member. Read it before a change, for `possibleNewOwners`.
-    package var losses: [NodeID: Int] { store.state.withLock { $0.losses } }
-
-    /// The names of the members that may have these messages, sorted.
-    ///
-    /// † A take-over that this node has learned of during the change shows only in its `losses`.
-    package func possibleNewOwners(of ids: [QueueID], since old: [NodeID: Int]) -> [String] {
-        let holders = ids.compactMap(possibleNewOwner)
-        let gainers = losses.filter { $0.value > old[$0.key, default: 0] }.keys.map(context.name(of:))
-        return Set(holders + gainers).sorted()
     }
 
     private var refusals: [NodeStatus.Problem] {

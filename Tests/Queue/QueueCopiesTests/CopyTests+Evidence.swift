@@ -204,6 +204,29 @@ extension CopyTests {
         #expect(owner.service.possibleNewOwner(of: Self.id) == "node3")
     }
 
+    @Test("an owner names a possible new owner before any call has failed", arguments: [false, true])
+    func possibleNewOwnerAfterReturn(isRestarted: Bool) async throws {
+        try await acceptAndCopy()
+        cluster.clock.advance(by: .seconds(6))
+        let returned = isRestarted ? try Node(0, of: cluster, zone: "west", disk: owner.disk) : owner
+        #expect(returned.service.possibleNewOwner(of: Self.id) == "node3")
+        await returned.service.stepMembers()
+        while await returned.service.step(toHolder: holder.id) {}
+        #expect(returned.service.possibleNewOwner(of: Self.id) == nil)
+    }
+
+    @Test("without a take-over by time, a change does not wait for a holder that is down")
+    func noWaitWithoutTimedTakeOver() async throws {
+        try await copyWithoutTimedTakeOver()
+        cluster.setAlive(false, member: 2)
+        let restarted = try Node(0, of: cluster, zone: "west", disk: owner.disk)
+        restarted.patience.withLock { $0 = nil }
+        #expect(!restarted.service.hasAllPromises)
+        await restarted.service.stepMembers()
+        _ = await restarted.service.step(toHolder: holder.id)
+        #expect(restarted.service.hasAllPromises && restarted.service.possibleNewOwner(of: Self.id) == nil)
+    }
+
     @Test("an owner that learns of a take-over during a deletion names the new owner")
     func takeOverDuringChange() async throws {
         try await acceptAndCopy()

@@ -6,6 +6,7 @@ import json
 import os
 import shutil
 import signal
+import socket
 import struct
 import subprocess
 import tempfile
@@ -246,6 +247,15 @@ class Node:
     def get(self, resource):
         """GET /v1/RESOURCE on the admin socket, or None if that fails. Much cheaper than a command."""
         return admin.ask(str(self.socket), resource, PATIENCE)
+
+    def post(self, resource, body):
+        """POST /v1/RESOURCE on the admin socket. Returns the JSON of the answer, whatever its status."""
+        with contextlib.closing(http.client.HTTPConnection("node")) as connection:
+            connection.sock = socket.socket(socket.AF_UNIX)
+            connection.sock.settimeout(PATIENCE)
+            connection.sock.connect(str(self.socket))
+            connection.request("POST", f"/v1/{resource}", json.dumps(body), {"Content-Type": "application/json"})
+            return json.load(connection.getresponse())
 
     def sees(self):
         """The state of each member, by name."""

@@ -6,6 +6,7 @@ import Delivery
 import HostSystem
 import MailValues
 import Quarantine
+import QueueCopies
 import QueueEngine
 
 /// A queue action on all members.
@@ -57,15 +58,19 @@ extension RelayNode {
     private func bounce(_ filter: QueueFilter, _ author: DropAuthor) async throws -> QueueChangeAnswer {
         var answer = QueueChangeAnswer(action: .bounce, dryRun: false, matched: 0, changed: 0, ids: [])
         let begun = WallClock.now()
-        var cursor: String?
+        await copies.awaitPromises()
+        let losses = copies.losses
+        var (cursor, bounced) = (String?.none, [QueueID]())
         repeat {
             let page = try await queuePage(filter, limit: Self.bouncedAtOnce, cursor: cursor)
             // The reports of these bounces may match too.
             let ids = page.entries.filter { $0.acceptedAt.timestamp < begun }.compactMap { QueueID($0.id) }
             answer.matched += ids.count
-            for id in ids where try await dropped.bounce(id, author) { answer.changed += 1 }
+            for id in ids where try await dropped.bounce(id, author) { bounced.append(id) }
             cursor = ids.isEmpty ? nil : page.next
         } while cursor != nil
+        answer.changed = bounced.count
+        if !bounced.isEmpty { answer.holdersBehind = try await tellHolders(of: bounced, since: losses) }
         return answer
     }
 }

@@ -83,6 +83,8 @@ extension RelayNode {
         let fits: @Sendable (QueueItem) -> Bool = { request.filter.matches(QueueEntry($0), now: now) }
         let refusals =
             action == .release && !request.dryRun ? try await scanBeforeRelease(selection, where: fits) : [:]
+        let stopsMail = !request.dryRun && action != .release && action != .retry
+        if stopsMail { await copies.awaitPromises() }
         let losses = copies.losses
         let report = try await carryOut(order, on: selection) { refusals[$0.envelope.id] == nil && fits($0) }
         if !request.dryRun { metrics.operatorActions.increment() }
@@ -91,18 +93,25 @@ extension RelayNode {
             action: action, dryRun: request.dryRun, matched: report.matched, changed: report.changed,
             inapplicable: report.inapplicable, stillHeld: report.stillHeld > 0 ? report.stillHeld : nil,
             offered: report.offered > 0 ? report.offered : nil, ids: report.ids.map(\.description))
-        if !request.dryRun, report.changed > 0, action != .release, action != .retry {
-            let names = await copies.flush()
-            answer.holdersBehind = names.isEmpty ? nil : names
-            let owners = copies.possibleNewOwners(of: report.ids, since: losses).joined(separator: ", ")
-            guard owners.isEmpty else {
-                throw AdminProblem(
-                    .unavailable,
-                    "the change is stored only on this node, and \(owners) may have taken the mail over",
-                    advice: "repeat the command on the other members, or with `--all-nodes`")
-            }
+        if stopsMail, report.changed > 0 {
+            answer.holdersBehind = try await tellHolders(of: report.ids, since: losses)
         }
         return answer
+    }
+
+    /// Returns the names of the holders that lack the change, if any. Throws if one may have taken the mail over.
+    ///
+    /// - Parameter losses: `CopyService.losses` from before the change.
+    func tellHolders(of ids: [QueueID], since losses: [NodeID: Int]) async throws(AdminProblem) -> [String]? {
+        let behind = await copies.flush()
+        let owners = copies.possibleNewOwners(of: ids, since: losses).joined(separator: ", ")
+        guard owners.isEmpty else {
+            throw AdminProblem(
+                .unavailable,
+                "the change is stored only on this node, and \(owners) may have taken the mail over",
+                advice: "repeat the command on the other members, or with `--all-nodes`")
+        }
+        return behind.isEmpty ? nil : behind
     }
 
     private func carryOut(
