@@ -228,6 +228,14 @@ struct DecisionTests {
             ])
     }
 
+    @Test("a member that has never answered is reported once its link has been down for long")
+    func neverHeard() {
+        var member = MemberHealth(name: "n2", state: .joining)
+        #expect(MemberHealth.problems(of: [member]).isEmpty)
+        member.unlinkedSince = Timestamp(milliseconds: 0)
+        #expect(MemberHealth.problems(of: [member]).map(\.what) == ["n2 does not answer"])
+    }
+
     @Test("a lasting failure of the link to a running member is an alert")
     func brokenLinkAlert() {
         let member = MemberHealth(name: "n2", state: .alive, unlinkedSince: Timestamp(seconds: 1))

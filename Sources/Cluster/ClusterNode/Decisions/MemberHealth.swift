@@ -35,7 +35,8 @@ struct MemberHealth: Sendable {
     }
 
     private var problem: NodeStatus.Problem? {
-        if state == .dead {
+        // A member that this node has never heard is not declared dead.
+        if state == .dead || state == .joining && unlinkedSince != nil {
             return .init(
                 .degraded, "\(name) does not answer",
                 advice:

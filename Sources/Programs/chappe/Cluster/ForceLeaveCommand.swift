@@ -105,7 +105,7 @@ struct ForceLeaveCommand: ReportingCommand {
 
     static func warnings(_ row: MemberRow) -> [String] {
         var lines: [String] = []
-        if row.isUp {
+        if row.isUp, row.state != .joining {
             lines.append(
                 "\(row.name) is up (\(row.letters)): `chappe leave --node \(row.name)` keeps its mail")
         }
