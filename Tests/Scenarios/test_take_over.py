@@ -191,13 +191,16 @@ def test_a_node_that_is_cut_off_confirms_no_change_of_mail_that_was_taken_over(w
     sent = queue_copied(world, owner, others)
     caught = owner.send(content=with_file("notes.exe", "application/octet-stream", PROGRAM))
     await_copies(owner, others, len(sent) + 1)
+    others[0].must("queue", "delete", sent[1].id, "--all-nodes", "--yes", "--reason", "scenario")
     world.cut(owner)
     wait_for(lambda: status_shows(others[0], "has taken over the mail"), "the take-over")
     wait_for(lambda: "has no majority" in others[0].run("can-stop").stdout, "the objection of can-stop")
     wait_for(lambda: status_shows(owner, "may have taken the mail over", times=2), "the owner's warnings")
-    for words in ("queue", "hold", sent[0].id), ("quarantine", "release", caught.id, "--allow-dangerous"):
+    for words in (("queue", "hold", sent[0].id), ("queue", "release", sent[0].id),
+                  ("quarantine", "release", caught.id, "--allow-dangerous"), ("quarantine", "delete", caught.id)):
         answer = owner.run(*words, "--reason", "scenario")
         assert answer.returncode != 0 and "may have taken" in answer.stderr
+    assert owner.run("dropped", "recover", sent[1].id).stdout == "0 messages recovered\n"
 
 
 def test_a_node_that_has_just_started_confirms_no_deletion_before_its_holder_answers(world):
@@ -215,6 +218,33 @@ def test_a_node_that_has_just_started_confirms_no_deletion_before_its_holder_ans
 
     answer = wait_for(deletion, "the queue")
     assert answer.returncode != 0 and "may have taken" in answer.stderr
+
+
+@pytest.mark.parametrize("action", ["release", "delete"])
+def test_a_change_of_the_quarantine_names_a_holder_that_lacks_it(world, action):
+    owner, *others = nodes = world.cluster(3)
+    world.await_etcd(nodes)
+    caught = owner.send(content=with_file("notes.exe", "application/octet-stream", PROGRAM))
+    await_copies(owner, others, 1)
+    holder = next(filter(copies, others))
+    holder.stop()
+    answer = owner.run("quarantine", action, caught.id, *["--allow-dangerous"] * (action == "release"))
+    assert "1 of 1 message" in answer.stdout and f"the copies at {holder.name} do not have" in answer.stderr
+
+
+def test_recovering_a_mistake_does_not_send_what_a_take_over_has_left(world):
+    owner, *others = nodes = world.cluster(3)
+    world.await_etcd(nodes)
+    sent = queue_copied(world, owner, others)
+    owner.kill()
+    wait_for(lambda: all(status_shows(node, "has taken over the mail") for node in others), "the take-over")
+    owner.start()
+    world.settle(nodes)
+    wait_for(lambda: len(owner.run("dropped", "ls", "-q").stdout.split()) == len(sent), "the leftovers")
+    owner.must("queue", "delete", sent[0].id, "--all-nodes", "--yes", "--reason", "mistake")
+    answer = owner.run("dropped", "recover", "--all")
+    assert answer.stdout == "1 message recovered\n" and "stays dropped" in answer.stderr
+    expect_once(world, sent, nodes)
 
 
 def test_a_bounce_on_all_nodes_names_a_holder_that_lacks_it(world):

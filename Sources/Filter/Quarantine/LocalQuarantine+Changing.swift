@@ -38,20 +38,22 @@ extension LocalQuarantine {
     /// Changes those of the messages that this node has, in one commit.
     ///
     /// - Parameter isFromOtherMember: deleted messages are only dropped.
+    /// - Parameter ownership: Nil if nobody waits for the result, so that the holders learn of it later.
     func perform(
-        _ order: Order, isFromOtherMember: Bool = false
+        _ order: Order, isFromOtherMember: Bool = false, ownership: (any MailOwnership)? = nil
     ) async throws(StoreError) -> [QuarantineChangeAnswer.Item] {
         let ids = Set(order.change.ids.prefix(order.action.idsMost).compactMap { QueueID($0) }).sorted()
         let scans = try await scan(ids, for: order)
-        if order.action == .release, ids.contains(where: { possibleNewOwner($0) != nil }) {
-            await ownerCheck(())()
+        if let ownership, ids.contains(where: { ownership.possibleNewOwner(of: $0) != nil }) {
+            await ownership.awaitPromises()
         }
         var results: [QuarantineChangeAnswer.Item] = []
         var released: [(record: QuarantineRecord, content: [UInt8]?, teacher: String, tenant: String?)] = []
         let reserved = try await changing(ids) { envelope, changes throws(StoreError) in
             guard
                 let result = try plan(
-                    order, envelope, scan: scans[envelope.id], mayDestroy: !isFromOtherMember, &changes)
+                    order, envelope, scan: scans[envelope.id], mayDestroy: !isFromOtherMember,
+                    newOwner: ownership?.possibleNewOwner(of: envelope.id), &changes)
             else {
                 return
             }
@@ -69,6 +71,10 @@ extension LocalQuarantine {
             // One tenant must not change what the filter does for the others.
             if tenant == nil { falsePositive(record.score) }
             teach(record, content, teacher, tenant)
+        }
+        let changed = results.indices.filter { results[$0].problem == nil }
+        if !changed.isEmpty, let behind = await ownership?.flush(), !behind.isEmpty {
+            for index in changed { results[index].holdersBehind = behind }
         }
         let present = dispatcher.quarantined
         return results
@@ -180,7 +186,7 @@ extension LocalQuarantine {
     }
 
     private func plan(
-        _ order: Order, _ envelope: Envelope, scan: CheckResult?, mayDestroy: Bool,
+        _ order: Order, _ envelope: Envelope, scan: CheckResult?, mayDestroy: Bool, newOwner: String?,
         _ changes: inout [QueueChange]
     ) throws(StoreError) -> QuarantineChangeAnswer.Item? {
         guard let record = envelope.quarantine, let seen = view(of: envelope, for: order.filter) else {
@@ -192,10 +198,12 @@ extension LocalQuarantine {
         var result = QuarantineChangeAnswer.Item(id: envelope.id.description)
         let remaining = envelope.recipients.count { $0.progress.state == .waiting } - chosen.count
         var event = event(of: order, envelope, chosen, remaining: remaining)
+        if let newOwner {
+            return .init(
+                id: result.id,
+                problem: "\(newOwner) may have taken it over; \(order.action.rawValue) it there")
+        }
         if order.action == .release {
-            if let owner = possibleNewOwner(envelope.id) {
-                return .init(id: result.id, problem: "\(owner) may have taken it over; release it there")
-            }
             if let refusal = refusal(of: order, envelope, record, scan: scan, &changes) { return refusal }
             var copy = released(envelope, to: chosen, now: now)
             if let problem = try refusal(toForward: copy, record, for: order, &changes) {

@@ -38,10 +38,7 @@ package final class LocalQuarantine: Sendable {
     let falsePositive: @Sendable (_ score: Double) -> Void
     /// Is called for the same messages. The content is nil for a very large one.
     let teach: Teacher
-    /// The member that may have taken a message over.
-    let possibleNewOwner = Hook<QueueID, String?> { _ in nil }
-    /// Gives a function that waits briefly until `possibleNewOwner` is up to date.
-    let ownerCheck = Hook<Void, @Sendable () async -> Void> { {} }
+    let ownership = Mutex<(any MailOwnership)?>(nil)
     /// The digest tokens of the messages read so far. With them, a reply with a made-up token reads nothing.
     let tokens = Mutex<[QueueID: [String]]>([:])
     let spamReleases = SpamReleases()

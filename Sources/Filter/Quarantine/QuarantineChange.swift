@@ -37,6 +37,8 @@ package struct QuarantineChangeAnswer: Codable, Sendable {
         package var problem: String?
         /// True if the scan before the release found a virus that was not known.
         package var hasNewVirus: Bool?
+        /// The members that have not stored the latest changes of this node's mail. The message can return there.
+        package var holdersBehind: [String]?
     }
 
     package var schema = AdminAPI.schema

@@ -6,6 +6,7 @@ import FilterValues
 import FoundationEssentials
 import HostSystem
 import MailValues
+import Synchronization
 
 /// The calls between members. Each member stores only the messages that it accepted or got in a handover.
 extension QuarantineService {
@@ -55,6 +56,9 @@ extension QuarantineService {
             (items: [QuarantineChangeAnswer.Item], _) in
             answer.results += items
         }
+        // After a take-over, the former owner refuses what the new one has done.
+        let changed = Set(answer.results.filter { $0.problem == nil }.map(\.id))
+        answer.results.removeAll { $0.problem != nil && changed.contains($0.id) }
         return answer
     }
 
@@ -99,7 +103,9 @@ extension QuarantineService {
             if order.action == .release, let obstacle { throw CallFailure(obstacle) }
             order.via = caller.name
             return try await Self.json(
-                local.perform(order, isFromOtherMember: caller.id != cluster.ownMember.id))
+                local.perform(
+                    order, isFromOtherMember: caller.id != cluster.ownMember.id,
+                    ownership: local.ownership.withLock { $0 }))
         case .mark(let lines):
             try await local.mark(lines)
             return try Self.json(true)

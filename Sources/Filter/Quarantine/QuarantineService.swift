@@ -7,6 +7,7 @@ import HostSystem
 package import Intake
 package import MailValues
 package import NodeConfiguration
+package import QueueEngine
 import Services
 import Synchronization
 import Telemetry
@@ -59,8 +60,7 @@ package final class QuarantineService: Service {
         }
     }
 
-    package var possibleNewOwner: Hook<QueueID, String?> { local.possibleNewOwner }
-    package var ownerCheck: Hook<Void, @Sendable () async -> Void> { local.ownerCheck }
+    package func attach(_ ownership: any MailOwnership) { local.ownership.withLock { $0 = ownership } }
 
     /// - Parameter hostname: The domain of the digest's default sender. Nil if the filter keeps no mail back.
     package func adopt(_ given: QuarantineConfiguration, hostname: Domain? = nil) {

@@ -1,13 +1,12 @@
 package import MailValues
+import QueueEngine
 import Synchronization
 import Timers
 
-/// Whether a queued message is still this node's. A change of mail that a holder has taken over does not count.
-extension CopyService {
+extension CopyService: MailOwnership {
     /// A holder that is down must not keep an operator waiting.
     private static let promisePatience = Duration.seconds(2)
 
-    /// After a start or a freeze, waits briefly until each holder has renewed its promise or reported its take-over.
     package func awaitPromises() async {
         await progress.wait(atMost: Self.promisePatience) { self.hasAllPromises }
     }
@@ -19,8 +18,6 @@ extension CopyService {
         }
     }
 
-    /// The name of the message's holder, if that may have taken it over.
-    ///
     /// † The promise decides, because no call has failed yet right after a start or a freeze.
     package func possibleNewOwner(of id: QueueID) -> String? {
         let now = context.uptime()

@@ -304,7 +304,6 @@ package final class CopyService: Service {
         return holderNames(where: holdsCopies)
     }
 
-    /// Sends the changes that are waiting. Returns the names of the holders that have not stored them.
     package func flush() async -> [String] {
         let hasChanges: (HolderLink) -> Bool = { $0.hasUnconfirmedChanges && !$0.term.isFailing }
         await onEachLink(where: hasChanges) { [store] index in

@@ -9,6 +9,8 @@ extension Envelope {
     private static let dropPrefix = "dropped:"
     /// The only finding of a quarantine record that the drop has added.
     private static let dropFinding = "queue.dropped"
+    /// Stored in the reason of a leftover, as in version 0.3.0.
+    private static let leftoverAdvice = "; recover it only if `chappe explain "
 
     /// The hold that says who dropped the message, and when.
     package var drop: Hold? { holds.first { $0.by.hasPrefix(Self.dropPrefix) } }
@@ -32,6 +34,22 @@ extension Envelope {
         dropped.holds.removeAll { $0.isByCampaign || $0.isBySender }
         dropped.holds.insert(Hold(by: Self.dropPrefix + member, reason: why, since: now), at: 0)
         return dropped
+    }
+
+    /// Whether the message was dropped because another node has continued or finished it.
+    package var isLeftover: Bool { drop?.reason.contains(Self.leftoverAdvice) == true }
+
+    /// A message that is dropped already keeps the member and the time of that drop.
+    ///
+    /// - Parameter id: The id under which the other node knows the message.
+    package func leftover(of id: QueueID, member: String, reason: String, at now: Timestamp) -> Envelope {
+        let reason = "\(reason)\(Self.leftoverAdvice)\(id)` shows a loss"
+        guard let index = holds.firstIndex(where: { $0 == drop }) else {
+            return dropped(member: member, by: member, reason: reason, at: now)
+        }
+        var leftover = self
+        leftover.holds[index].reason = QuarantineRecord.line("\(member): \(reason)")
+        return leftover
     }
 
     /// The message counts as accepted now. So it has the full time for delivery, and the same drop does not cover it again.

@@ -67,6 +67,28 @@ struct DroppedMailTests {
         #expect(stored[id]?.acceptedAt == site.cluster.clock.now, "the same drop must not cover it again")
     }
 
+    @Test(
+        "what a take-over has left is recovered only by its id, or by the name of a former member",
+        arguments: ["node2", "evicted"], [false, true])
+    func leftover(member: String, wasDropped: Bool) async throws {
+        let (id, now) = (enqueue(), site.cluster.clock.now)
+        var envelope = try #require(stored[id])
+        if wasDropped { envelope = envelope.dropped(member: member, by: "anna", reason: "spam", at: now) }
+        envelope = envelope.leftover(of: id, member: member, reason: "it has taken the message over", at: now)
+        #expect(dispatcher.relinquish([id]).busy.isEmpty)
+        site.queues[0].plant(envelope, content: Array("text".utf8))
+        dispatcher.arrived(envelope, content: [])
+        let isEvicted = member == "evicted"
+        #expect(await nodes[2].recover(Self.request()).changed["node1"] == 0)
+        #expect(await nodes[2].recover(Self.request { $0.recipient = "bob@*" }).changed["node1"] == 0)
+        #expect(
+            await nodes[2].recover(Self.request { $0.member = member }).changed["node1"]
+                == (isEvicted ? 1 : 0))
+        #expect(
+            await nodes[2].recover(Self.request { $0.ids = ["\(id)"] }).changed["node1"]
+                == (isEvicted ? 0 : 1))
+    }
+
     @Test("a member of 0.3.0 is not asked for the mail of a tenant, because it would select all mail")
     func olderMember() async throws {
         let mixed = try QuarantineFixture()

@@ -7,6 +7,7 @@ import HostSystem
 package import MailValues
 import QueueEngine
 import Services
+import Synchronization
 import Timers
 
 /// Lists and recovers the dropped mail of all members, and removes this node's when its time has ended.
@@ -29,6 +30,7 @@ package final class DroppedMail: Service {
     private let cluster: any ClusterAccess
     private let nextID: @Sendable () -> QueueID
     private let expiry: @Sendable () -> ExpiryClock
+    private let ownership: @Sendable () -> (any MailOwnership)?
 
     /// - Parameter quarantine: has the queue and the clock.
     package init(beside quarantine: QuarantineService) {
@@ -36,6 +38,7 @@ package final class DroppedMail: Service {
         (dispatcher, cluster) = (local.dispatcher, quarantine.cluster)
         nextID = { local.nextID(local.clock()) }
         expiry = local.expiry
+        ownership = { local.ownership.withLock { $0 } }
         for suffix in ["", Self.tenantSuffix] {
             cluster.answer(Self.listCall + suffix, to: DroppedRequest.self) { [weak self] request in
                 try await withTaskExecutorPreference(DiskExecutor.shared) {
@@ -46,8 +49,7 @@ package final class DroppedMail: Service {
                 [weak self] request, caller -> Int in
                 let author = DropAuthor(
                     by: request.by ?? "", reason: request.reason ?? "", member: caller.name)
-                return try await self?.change(request.selection, skipsErased: !request.selection.namesErased)
-                { try await $0.recover($1, author) } ?? 0
+                return try await self?.recoverOwn(request.selection, author) ?? 0
             }
         }
     }
@@ -123,10 +125,25 @@ package final class DroppedMail: Service {
         )
     }
 
+    /// Skips mail that a holder may have taken over, because only the holder's recovery would count.
+    private func recoverOwn(_ selection: DroppedSelection, _ author: DropAuthor) async throws -> Int {
+        let (isOnPurpose, ownership) = (
+            selection.isOnPurpose(members: cluster.members.map(\.name)), ownership()
+        )
+        await ownership?.awaitPromises()
+        return try await change(selection) { dispatcher, envelopes in
+            let meant = envelopes.filter {
+                isOnPurpose || !($0.droppingMember == Self.erasure || $0.isLeftover)
+            }
+            let own = meant.map(\.id).filter { ownership?.possibleNewOwner(of: $0) == nil }
+            return try await dispatcher.recover(own, author)
+        }
+    }
+
     func purge(_ request: DroppedRequest) async throws(AdminProblem) -> DroppedChange {
         let author = DropAuthor(by: request.by ?? "", reason: request.reason ?? "")
         do {
-            let count = try await change(request.selection) { try await $0.purge($1, author) }
+            let count = try await change(request.selection) { try await $0.purge($1.map(\.id), author) }
             return DroppedChange(changed: [cluster.ownMember.name: count])
         } catch {
             throw AdminProblem(.unavailable, "\(error)", advice: "see `chappe status`")
@@ -153,16 +170,13 @@ package final class DroppedMail: Service {
     }
 
     private func change(
-        _ selection: DroppedSelection, skipsErased: Bool = false,
-        _ body: @Sendable (Dispatcher, [QueueID]) async throws -> Int
+        _ selection: DroppedSelection, _ body: @Sendable (Dispatcher, [Envelope]) async throws -> Int
     ) async throws -> Int {
         try await withTaskExecutorPreference(DiskExecutor.shared) {
             var count = 0
             for batch in try candidates(selection).batches(of: Self.batchSize) {
-                let ids = try batch.compactMap { try dispatcher.droppedEnvelope($0) }
-                    .filter { selection.matches($0) && !(skipsErased && $0.droppingMember == Self.erasure) }
-                    .map(\.id)
-                count += try await body(dispatcher, ids)
+                let envelopes = try batch.compactMap { try dispatcher.droppedEnvelope($0) }
+                count += try await body(dispatcher, envelopes.filter(selection.matches))
             }
             return count
         }

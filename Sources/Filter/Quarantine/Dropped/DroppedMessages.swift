@@ -24,8 +24,12 @@ package struct DroppedSelection: Codable, Sendable, Equatable {
             && all != true
     }
 
-    /// Erased mail is recovered only on purpose.
-    var namesErased: Bool { member == DroppedMail.erasure || !(ids ?? []).isEmpty }
+    /// Whether a recovery includes erased mail and leftovers. That needs their ids, or an asker who is no member.
+    ///
+    /// An evicted member may have lied about a take-over.
+    func isOnPurpose(members: [String]) -> Bool {
+        !(ids ?? []).isEmpty || member.map { !members.contains($0) } == true
+    }
 
     func matches(_ id: QueueID) -> Bool {
         guard let ids, !ids.isEmpty else { return true }

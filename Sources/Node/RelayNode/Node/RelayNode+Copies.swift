@@ -26,8 +26,7 @@ extension RelayNode: CopyHost {
     func addCopyServices() {
         copies.add(to: metrics.registry)
         copies.memberWatchers.forEach(cluster.sharing.wakeForMembers)
-        quarantine.possibleNewOwner.set { [copies] in copies.possibleNewOwner(of: $0) }
-        quarantine.ownerCheck.set { [copies] in copies.awaitPromises }
+        quarantine.attach(copies)
         let restart = Routes.restart.answer { [self] request in
             let obstacle = await withTaskExecutorPreference(DiskExecutor.shared) {
                 restartIfSafe(by: request.caller.recordName)

@@ -83,8 +83,8 @@ extension RelayNode {
         let fits: @Sendable (QueueItem) -> Bool = { request.filter.matches(QueueEntry($0), now: now) }
         let refusals =
             action == .release && !request.dryRun ? try await scanBeforeRelease(selection, where: fits) : [:]
-        let stopsMail = !request.dryRun && action != .release && action != .retry
-        if stopsMail { await copies.awaitPromises() }
+        let concernsHolders = !request.dryRun && action != .retry
+        if concernsHolders { await copies.awaitPromises() }
         let losses = copies.losses
         let report = try await carryOut(order, on: selection) { refusals[$0.envelope.id] == nil && fits($0) }
         if !request.dryRun { metrics.operatorActions.increment() }
@@ -93,7 +93,7 @@ extension RelayNode {
             action: action, dryRun: request.dryRun, matched: report.matched, changed: report.changed,
             inapplicable: report.inapplicable, stillHeld: report.stillHeld > 0 ? report.stillHeld : nil,
             offered: report.offered > 0 ? report.offered : nil, ids: report.ids.map(\.description))
-        if stopsMail, report.changed > 0 {
+        if concernsHolders, report.changed > 0 {
             answer.holdersBehind = try await tellHolders(of: report.ids, since: losses)
         }
         return answer
@@ -109,7 +109,7 @@ extension RelayNode {
             throw AdminProblem(
                 .unavailable,
                 "the change is stored only on this node, and \(owners) may have taken the mail over",
-                advice: "repeat the command on the other members, or with `--all-nodes`")
+                advice: "repeat the command on \(owners)")
         }
         return behind.isEmpty ? nil : behind
     }

@@ -138,6 +138,8 @@ struct QuarantineChangeOptions: ParsableArguments {
             }
             lines.append(Table.harmless(line))
         }
+        let behind = Set(answer.results.flatMap { $0.holdersBehind ?? [] }).sorted()
+        screen.warn(holdersBehind: behind, "the mail may return to the quarantine")
         let sum = "\(Wording.count(lines.count)) of \(Wording.count(count, "message")) \(verb)"
         try screen.answer(form, answer, rows: answer.results, page: lines + [sum])
         return lines.count >= count

@@ -52,6 +52,15 @@ extension Screen {
         return unanswered.isEmpty ? .ok : .partial
     }
 
+    /// Prints nothing if no holder lacks the change.
+    func warn(holdersBehind names: [String], _ risk: String) {
+        guard !names.isEmpty else { return }
+        warn(
+            Table.harmless(
+                "chappe: warning: the copies at \(names.joined(separator: ", ")) do not have this change yet; "
+                    + "\(risk) if its node dies or stays cut off"))
+    }
+
     /// Prints one JSON document on one line.
     func sayJSONLine(_ value: some Encodable) throws { say(try Self.json(value, pretty: false)) }
 

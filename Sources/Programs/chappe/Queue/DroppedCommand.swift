@@ -120,13 +120,26 @@ struct DroppedCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Put dropped messages back, on all nodes. Earlier holds still apply.",
             discussion:
-                "A message from the quarantine goes back there. A hold of an operator or the filter stays.")
+                """
+                A message from the quarantine goes back there. A hold of an operator or the filter stays. \
+                Mail that another member has taken over would arrive twice, so it needs its id, or `--asked-by` with \
+                the name of an evicted member.
+                """)
 
         @OptionGroup var node: NodeOptions
         @OptionGroup var change: Change
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-            try change.perform(Routes.recoverDropped, "recovered", client, on: screen)
+            let outcome = try change.perform(Routes.recoverDropped, "recovered", client, on: screen)
+            guard outcome != .partial, change.selection.ids.isEmpty else { return outcome }
+            let rest = try? client.send(
+                DroppedRequest(change.selection.value(for: client)), to: Routes.dropped)
+            if rest?.entries.isEmpty == false {
+                screen.warn(
+                    "chappe: matching mail that was erased or taken over stays dropped; "
+                        + "see `chappe dropped ls`, and give ids to recover it")
+            }
+            return outcome
         }
     }
 

@@ -129,11 +129,9 @@ extension QueueChangeCommand {
                 "chappe: this applies to this node only; add --all-nodes for \(others.joined(separator: ", ")) too"
             )
         }
-        guard let names = answer.holdersBehind else { return }
         screen.warn(
-            "chappe: warning: the copies at \(names.joined(separator: ", ")) do not have this change yet; "
-                + "the mail may be sent if this node dies or stays cut off, or if a member has already taken it over"
-        )
+            holdersBehind: answer.holdersBehind ?? [],
+            answer.action == .release ? "the mail may be held there again" : "the mail may be sent")
     }
 
     static func sentence(_ answer: QueueChangeAnswer) -> String {

@@ -143,9 +143,9 @@ extension CopyHolder {
         host.restrict(&envelope)
         if standing == .finished {
             // † An observer's word must not destroy mail, so the message stays as a dropped one.
-            let name = context.name(of: owner)
-            let reason = "it has finished the message; recover it only if `chappe explain \(id)` shows a loss"
-            envelope = envelope.dropped(member: name, by: name, reason: reason, at: context.clock())
+            envelope = envelope.leftover(
+                of: id, member: context.name(of: owner), reason: "it has finished the message",
+                at: context.clock())
         }
         return envelope
     }

@@ -185,14 +185,7 @@ extension CopyingStore {
             var (changes, kept, finished) = ([QueueChange](), [Envelope](), Set(free))
             try await withTaskExecutorPreference(DiskExecutor.shared) {
                 for envelope in try free.compactMap({ try store.envelope($0) }) {
-                    var copy =
-                        envelope.drop == nil
-                        ? envelope.dropped(
-                            member: name, by: name,
-                            reason:
-                                "\(reason); recover it only if `chappe explain \(envelope.id)` shows a loss",
-                            at: now)
-                        : envelope
+                    var copy = envelope.leftover(of: envelope.id, member: name, reason: reason, at: now)
                     copy.renew(as: host.newID(), at: copy.acceptedAt)
                     copy.offered = nil
                     var event = Event(.handover, at: now, message: envelope.id)
