@@ -35,7 +35,7 @@ struct MemberHealth: Sendable {
     }
 
     private var problem: NodeStatus.Problem? {
-        // A member that this node has never heard is not declared dead.
+        // A member that has never answered this node stays `joining`, even if it is dead.
         if state == .dead || state == .joining && unlinkedSince != nil {
             return .init(
                 .degraded, "\(name) does not answer",

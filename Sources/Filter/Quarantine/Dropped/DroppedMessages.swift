@@ -24,9 +24,9 @@ package struct DroppedSelection: Codable, Sendable, Equatable {
             && all != true
     }
 
-    /// Whether a recovery includes erased mail and leftovers. That needs their ids, or an asker who is no member.
+    /// Whether a recovery includes erased mail and leftovers. That needs ids, or a `member` that is not in `members`.
     ///
-    /// An evicted member may have lied about a take-over.
+    /// That is "erasure", or an evicted member, which may have reported a false take-over.
     func isOnPurpose(members: [String]) -> Bool {
         !(ids ?? []).isEmpty || member.map { !members.contains($0) } == true
     }

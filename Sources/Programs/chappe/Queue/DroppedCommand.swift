@@ -122,8 +122,8 @@ struct DroppedCommand: ParsableCommand {
             discussion:
                 """
                 A message from the quarantine goes back there. A hold of an operator or the filter stays. \
-                Mail that another member has taken over would arrive twice, so it needs its id, or `--asked-by` with \
-                the name of an evicted member.
+                The command skips mail that another member has taken over, because that would arrive twice. \
+                To recover it anyway, give its ids, or name an evicted member with `--asked-by`.
                 """)
 
         @OptionGroup var node: NodeOptions
@@ -136,8 +136,8 @@ struct DroppedCommand: ParsableCommand {
                 DroppedRequest(change.selection.value(for: client)), to: Routes.dropped)
             if rest?.entries.isEmpty == false {
                 screen.warn(
-                    "chappe: matching mail that was erased or taken over stays dropped; "
-                        + "see `chappe dropped ls`, and give ids to recover it")
+                    "chappe: some of the selected mail stays dropped, because it was erased or taken over; "
+                        + "`chappe dropped ls` shows the ids that recover it")
             }
             return outcome
         }

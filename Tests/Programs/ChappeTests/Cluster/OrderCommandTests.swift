@@ -249,6 +249,17 @@ struct OrderCommandTests {
         }
     }
 
+    @Test("force-leave does not report a member as up that has never answered")
+    func forceLeaveJoining() async throws {
+        try await ClusterOfTwo.with { two in
+            two.cluster.with { ($0.list.members[1].state, $0.list.members[1].load) = (.joining, nil) }
+            let run = try await two.run([
+                "force-leave", "relay-2", "--reason", "x", "--yes", "--even-if-alive",
+            ])
+            #expect(run.errors.contains("is not known") && !run.errors.contains("is up"))
+        }
+    }
+
     @Test("force-leave of one that is up points to leave; of the node itself it is refused")
     func forceLeaveLiving() async throws {
         try await ClusterOfTwo.with { two in
