@@ -7,6 +7,13 @@ import functools
 import shutil
 from ctypes import POINTER, byref, c_char_p, c_size_t, c_ubyte, c_void_p
 
+OPTIONS = b";".join([
+    # The node reads only tables in its own format.
+    b"compression=kNoCompression;block_based_table_factory={checksum=kCRC32c;format_version=5}",
+    # The node sets this too. Without it, RocksDB 7.8 aborts a read-only opening if the manifest lists a closed log.
+    b"track_and_verify_wals_in_manifest=true",
+])
+
 
 class Handle(c_void_p):
     """ctypes would turn a plain c_void_p into an int, and pass that on with 32 bits."""
@@ -67,8 +74,7 @@ def checked(name, *arguments, returns=Handle):
 @contextlib.contextmanager
 def opened(path, is_writable=False):
     options, count = call("options_create"), c_size_t()
-    # The node reads only tables in its own format.
-    checked("get_options_from_string", options, b"compression=kNoCompression;block_based_table_factory={checksum=kCRC32c;format_version=5}", options)
+    checked("get_options_from_string", options, OPTIONS, options)
     names = checked("list_column_families", options, path, byref(count), returns=POINTER(c_char_p))
     families, each_options = (Handle * count.value)(), (Handle * count.value)(*[options] * count.value)
     arguments = options, path, count.value, names, each_options, families
