@@ -1,6 +1,7 @@
 """Customers can be changed after the writer has died or left, without a command of the operator."""
 
 import json
+import time
 
 import pytest
 from harness import HOST, wait_for
@@ -154,3 +155,19 @@ def test_a_witness_lets_one_of_two_members_write_and_gets_no_customer(world):
     assert tenants(first) == {"acme", "alone"}
     witness.kill()
     assert not [path for path in witness.data.rglob("*") if path.is_file() and b"acme" in path.read_bytes()]
+
+
+def test_changes_reach_a_member_whose_link_to_the_writer_is_broken(world):
+    nodes = world.cluster(3)
+    world.await_etcd(nodes)
+    load(nodes[0], ACME)
+    first = writer(nodes)
+    apart = next(node for node in nodes if node is not first)
+    world.sever(first, apart)
+    begun = time.monotonic()
+    for suspended in True, False, True, False, True:
+        put(first, "acme", suspended=suspended)
+        wait_for(lambda wanted=suspended: apart.get("tenants/acme").get("suspended", False) == wanted, "the change")
+    # The comparison of the logs alone would need 30 s for each change.
+    assert time.monotonic() - begun < 90
+    assert not apart.send("sam@remote.example", ANNA, port=587, login=LOGIN).accepted

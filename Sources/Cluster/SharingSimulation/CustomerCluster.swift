@@ -148,7 +148,7 @@ final class CustomerCluster {
     func replicate(from writer: Member) async {
         for member in members where writer.log.membersBehind.contains(member.id) {
             while await writer.log.send(to: member.id), writer.log.membersBehind.contains(member.id) {}
-            if await member.log.copyIfAsked() { _ = await writer.log.send(to: member.id) }
+            if await member.log.fetchIfAsked() { _ = await writer.log.send(to: member.id) }
         }
     }
 }

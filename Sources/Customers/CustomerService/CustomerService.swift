@@ -17,6 +17,8 @@ package final class CustomerService: Service {
     static let failOverPatience = Duration.seconds(15)
     static let retryPause = Duration.milliseconds(200)
     private static let finishTimeLongest = Duration.seconds(3)
+    /// If a member reports no progress for this long, it gets the changes from another delegate.
+    private static let relayDelay = Duration.milliseconds(500)
     private static let leadPause = Duration.milliseconds(300)
     /// The writer sends each change at once. The comparison is for the time while it is down.
     private static let comparisonInterval = Duration.seconds(30)
@@ -32,6 +34,8 @@ package final class CustomerService: Service {
     let isStandalone: @Sendable () async -> Bool
     /// The members to which a call with changes is on its way.
     private let sending = Mutex<Set<NodeID>>([])
+    /// The members for which `relay` runs.
+    private let relaying = Mutex<Set<NodeID>>([])
     private let delegated = Wakeup()
     private let conversions: PasswordConversions
 
@@ -115,11 +119,18 @@ package final class CustomerService: Service {
                 // The members or the register may have changed.
                 log.leadWakeup.request()
                 log.progress.changed()
-                await log.copyIfAsked()
+                await log.fetchIfAsked()
                 for member in log.membersBehind where sending.withLock({ $0.insert(member).inserted }) {
                     group.addTask { [self] in
                         if await !log.send(to: member) { try? await Task.sleep(for: Self.retryPause) }
                         sending.withLock { _ = $0.remove(member) }
+                        log.wakeup.request()
+                    }
+                }
+                for member in log.membersBehind where relaying.withLock({ $0.insert(member).inserted }) {
+                    group.addTask { [self] in
+                        await relay(to: member)
+                        relaying.withLock { _ = $0.remove(member) }
                         log.wakeup.request()
                     }
                 }
@@ -128,6 +139,17 @@ package final class CustomerService: Service {
         // This task is cancelled, so its calls would fail.
         await Task { [log] in await Timeout.run(within: Self.finishTimeLongest) { await log.finishWriting() }
         }.value
+    }
+
+    /// Returns when the member has answered the writer with a new position, or is not behind any more.
+    private func relay(to member: NodeID) async {
+        let known = log.state.withLock { $0.known[member] }
+        var relayed = LogPosition()
+        while (try? await Task.sleep(for: Self.relayDelay)) != nil, log.membersBehind.contains(member),
+            log.state.withLock({ $0.known[member] }) == known
+        {
+            relayed = await log.relay(to: member, after: relayed) ?? relayed
+        }
     }
 
     private func keepWriter() async {

@@ -15,6 +15,7 @@ extension ObjectLog {
         case push = "customers/append"
         case pull = "customers/log"
         case copy = "customers/copy"
+        case relay = "customers/relay"
     }
 
     struct Request: Codable {
@@ -27,6 +28,8 @@ extension ObjectLog {
         /// The writer's last position.
         var head: LogPosition?
         var offset: Int?
+        /// The id of the member that a relay is for.
+        var member: String?
     }
 
     struct Answer: Codable {
@@ -51,10 +54,11 @@ extension ObjectLog {
     // MARK: Asking
 
     func call(
-        _ call: Call, on member: NodeID, _ request: Request, _ parts: [[UInt8]] = []
+        _ call: Call, on member: NodeID, _ request: Request, _ parts: [[UInt8]] = [],
+        timeout: Duration = ObjectLog.timeout
     ) async throws -> (Answer, [ArraySlice<UInt8>]) {
         let octets = try await cluster.call(
-            call.rawValue, on: member, try Self.body(request, parts), timeout: Self.timeout)
+            call.rawValue, on: member, try Self.body(request, parts), timeout: timeout)
         return try Self.read(octets)
     }
 
@@ -78,12 +82,12 @@ extension ObjectLog {
         }
     }
 
-    /// Copies all objects if the writer has reported that it cannot continue this log. Returns whether it had.
+    /// Fetches changes if the writer cannot continue this log, or cannot reach this node. Returns whether it has tried.
     @discardableResult
-    package func copyIfAsked() async -> Bool {
-        guard state.withLock({ exchange(&$0.mustCopy, with: false) }), let writer else { return false }
-        try? await fetch(from: writer)
-        state.withLock { $0.mustCopy = false }
+    package func fetchIfAsked() async -> Bool {
+        guard let source = state.withLock({ $0.source.take() }) else { return false }
+        try? await fetch(from: source)
+        state.withLock { $0.source = nil }
         return true
     }
 
@@ -146,7 +150,7 @@ extension ObjectLog {
                     try await store.change { $0.follow(claim, isAppointed: request.isAppointed == true) }
                 }
                 if request.mustCopy == true, request.after == store.state.head {
-                    state.withLock { $0.mustCopy = true }
+                    state.withLock { $0.source = member }
                 }
                 try await Self.append(parts, after: request.after, to: &store)
                 if store.state.head == request.head { try await trust(&store) }
@@ -158,6 +162,7 @@ extension ObjectLog {
                 return (Answer(store, isAccepted: entries != nil), entries ?? [])
             }
         case .copy: return await reading { [self] in page(request, for: member, $0) }
+        case .relay: return (try await answerRelay(request, from: member), [])
         }
     }
 

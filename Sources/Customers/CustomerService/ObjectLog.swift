@@ -31,8 +31,8 @@ package final class ObjectLog: Sendable {
         var confirmed: UInt64 = 0
         /// The last position that each member has reported to the writer.
         var known: [NodeID: LogPosition] = [:]
-        /// The writer no longer has the changes that this member lacks.
-        var mustCopy = false
+        /// A member that has changes for this one, and cannot send them itself.
+        var source: NodeID?
         /// The objects that a member is copying, as they were when it began.
         var copies: [NodeID: (head: LogPosition, records: [ObjectRecord])] = [:]
         /// Why the writer cannot begin.

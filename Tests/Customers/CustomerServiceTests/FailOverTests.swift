@@ -52,7 +52,7 @@ struct FailOverTests {
             for log in repeatElement(living, count: 6).joined().map({ self[$0] }) {
                 await log.agreement.step()
                 await log.lead()
-                await log.copyIfAsked()
+                await log.fetchIfAsked()
                 for member in log.membersBehind { _ = await log.send(to: member) }
             }
         }
