@@ -7,8 +7,11 @@ import spaces
 from attachments import PROGRAM
 from generated.promises import copies_at
 from harness import wait_for
+from harness.page import SETTINGS, SITE, Page
 from test_copies import await_copies, await_deferral, copies, expect_once, queue_copied, status_shows
+from test_customers import ACME, ANNA, LOGIN, load
 from test_filter import with_file
+from test_replacement import GTUBE
 
 
 def held(node):
@@ -232,6 +235,42 @@ def test_a_change_of_the_quarantine_names_a_holder_that_lacks_it(world, action):
     assert "1 of 1 message" in answer.stdout and f"the copies at {holder.name} do not have" in answer.stderr
 
 
+def test_the_page_warns_if_a_holder_lacks_a_change(world):
+    owner, holder = world.cluster(2, SETTINGS | {"filter": {"mode": "on", "hard-reasons": {"test": "quarantine"}}})
+    load(owner, [*ACME[:2], ACME[2] | {"role": "administrator"}])
+    world.mailboxes.defer()
+    caught, waiting = owner.send_until_final(ANNA, body=GTUBE), owner.send_until_final(ANNA)
+    await_copies(owner, [holder], 2)
+    await_deferral(owner, waiting)
+    holder.stop()
+    page = Page(world, owner)
+    page.open(SITE)
+    page.log_in(*LOGIN)
+    for path, label in (f"quarantined?id={caught.id}", "Release"), (f"message?id={waiting.id}", "Delete"):
+        page.open(f"{SITE}/#/{path}")
+        page.ask(label)
+        assert not page.save(reason="scenario")
+        assert "a failure can still undo it" in page.text()
+
+
+@pytest.mark.parametrize("fault", ["cut", "sever"])
+def test_a_release_right_after_a_link_breaks_is_not_undone(world, fault):
+    owner, *others = nodes = world.cluster(3)
+    world.await_etcd(nodes)
+    caught = owner.send(content=with_file("notes.exe", "application/octet-stream", PROGRAM))
+    await_copies(owner, others, 1)
+    holder = next(filter(copies, others))
+    world.cut(owner) if fault == "cut" else world.sever(owner, holder)
+    answer = owner.post("quarantine/release", {"ids": [caught.id], "reason": "scenario", "allowDangerous": True})
+    wait_for(lambda: holder.metric("chappe_messages_taken_over_total") or owner.events(action="copies-void"), "the verdict")
+    if holder.metric("chappe_messages_taken_over_total"):
+        assert not any(each.get("queuedAs") for each in answer["results"])
+    world.heal()
+    world.settle(nodes)
+    holder.run("quarantine", "release", caught.id, "--allow-dangerous")
+    expect_once(world, [caught], nodes)
+
+
 def test_recovering_a_mistake_does_not_send_what_a_take_over_has_left(world):
     owner, *others = nodes = world.cluster(3)
     world.await_etcd(nodes)
@@ -258,6 +297,20 @@ def test_a_bounce_on_all_nodes_names_a_holder_that_lacks_it(world):
     holder.stop()
     answer = third.run("queue", "bounce", message.id, "--all-nodes", "--yes", "--reason", "scenario")
     assert "bounced 1 message" in answer.stdout and f"the copies at {holder.name} do not have" in answer.stderr
+
+
+def test_a_bounce_from_the_page_of_another_member_is_not_confirmed_without_the_holder(world):
+    owner, *others = nodes = world.cluster(3)
+    world.await_etcd(nodes)
+    world.mailboxes.defer()
+    message = owner.send()
+    await_copies(owner, others, 1)
+    await_deferral(owner, message)
+    third, holder = sorted(others, key=copies)
+    world.sever(owner, holder)
+    answer = third.post(f"messages/{message.id}/bounce", {"reason": "scenario"})
+    wait_for(lambda: holder.metric("chappe_messages_taken_over_total") or owner.events(action="copies-void"), "the verdict")
+    assert owner.events(action="copies-void") or not answer["changed"] or holder.events(kind="bounce", id=message.id)
 
 
 def test_a_node_that_was_frozen_releases_no_mail_that_was_taken_over(world):

@@ -32,6 +32,9 @@ package struct QueueFilter: Hashable, Sendable {
     package init() {}
 
     package var isEmpty: Bool { self == QueueFilter() }
+
+    /// The only id that can match. Nil unless `id` is a whole one.
+    package var wholeIDs: [QueueID]? { id.flatMap { QueueID($0) }.map { [$0] } }
 }
 
 extension QueueFilter {

@@ -44,9 +44,7 @@ extension LocalQuarantine {
     ) async throws(StoreError) -> [QuarantineChangeAnswer.Item] {
         let ids = Set(order.change.ids.prefix(order.action.idsMost).compactMap { QueueID($0) }).sorted()
         let scans = try await scan(ids, for: order)
-        if let ownership, ids.contains(where: { ownership.possibleNewOwner(of: $0) != nil }) {
-            await ownership.awaitPromises()
-        }
+        await ownership?.awaitPromises(for: ids)
         var results: [QuarantineChangeAnswer.Item] = []
         var released: [(record: QuarantineRecord, content: [UInt8]?, teacher: String, tenant: String?)] = []
         let reserved = try await changing(ids) { envelope, changes throws(StoreError) in

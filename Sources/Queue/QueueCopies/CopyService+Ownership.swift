@@ -4,17 +4,32 @@ import Synchronization
 import Timers
 
 extension CopyService: MailOwnership {
-    /// A holder that is down must not keep an operator waiting.
-    private static let promisePatience = Duration.seconds(2)
+    /// A command waits for a silent holder until its promise has ended, but within these limits.
+    private static let promisePatience = Duration.seconds(2)...Duration.seconds(10)
+    /// The timer's clock is finer than `uptime`.
+    private static let clockSlack = Duration.milliseconds(100)
 
-    package func awaitPromises() async {
-        await progress.wait(atMost: Self.promisePatience) { self.hasAllPromises }
+    package func awaitPromises(for ids: [QueueID]?) async {
+        let begun = context.uptime()
+        var end = begun + Self.promisePatience.lowerBound
+        for index in unconfirmedLinks(of: ids, since: begun) ?? [] {
+            store.feed(.commandWaits, index)
+            store.wake(index)
+            end = max(end, store.link(index, \.term.rightUntil))
+        }
+        let limit = min(end - begun + Self.clockSlack, Self.promisePatience.upperBound)
+        await progress.wait(atMost: limit) { self.unconfirmedLinks(of: ids, since: begun) == [] }
     }
 
-    var hasAllPromises: Bool {
+    /// The links whose holder may take one of the messages over without a change that is made now. Nil during the start.
+    func unconfirmedLinks(of ids: [QueueID]?, since begun: Timestamp) -> [Int]? {
         let now = context.uptime()
-        return store.state.withLock {
-            $0.isLoaded && $0.links.allSatisfy { !$0.hasCopies || $0.term.rightUntil >= now }
+        return store.state.withLock { state in
+            guard state.isLoaded else { return nil }
+            let named = ids.map { Set($0.compactMap { state.entries[$0]?.link }) }
+            return state.links.indices.filter {
+                named?.contains($0) ?? state.links[$0].hasCopies
+            }.filter { !state.links[$0].term.isSafeToChange(since: begun, now: now) }
         }
     }
 

@@ -2,8 +2,8 @@ package import MailValues
 
 /// What a change of queued mail must know about its second copies. The change does not count if a holder has taken the mail over.
 package protocol MailOwnership: Sendable {
-    /// After a start or a freeze, waits briefly until each holder has renewed its promise or reported its take-over.
-    func awaitPromises() async
+    /// Asks the holders of these messages, or of all, to renew their promises. Waits some seconds for a silent one.
+    func awaitPromises(for ids: [QueueID]?) async
 
     /// The name of the message's holder, if that may have taken it over.
     func possibleNewOwner(of id: QueueID) -> String?

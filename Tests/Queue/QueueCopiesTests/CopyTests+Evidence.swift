@@ -221,10 +221,26 @@ extension CopyTests {
         cluster.setAlive(false, member: 2)
         let restarted = try Node(0, of: cluster, zone: "west", disk: owner.disk)
         restarted.patience.withLock { $0 = nil }
-        #expect(!restarted.service.hasAllPromises)
+        let begun = restarted.service.context.uptime()
+        #expect(restarted.service.unconfirmedLinks(of: nil, since: begun)?.count == 1)
         await restarted.service.stepMembers()
         _ = await restarted.service.step(toHolder: holder.id)
-        #expect(restarted.service.hasAllPromises && restarted.service.possibleNewOwner(of: Self.id) == nil)
+        #expect(restarted.service.unconfirmedLinks(of: nil, since: begun) == [])
+        #expect(restarted.service.possibleNewOwner(of: Self.id) == nil)
+    }
+
+    @Test("a command needs a new answer of the holder, although its promise still holds")
+    func commandNeedsNewAnswer() async throws {
+        try await acceptAndCopy()
+        cluster.clock.advance(by: .milliseconds(100))
+        let (service, begun) = (owner.service, owner.service.context.uptime())
+        #expect(service.possibleNewOwner(of: Self.id) == nil)
+        #expect(service.unconfirmedLinks(of: [], since: begun) == [])
+        _ = await service.step(toHolder: holder.id)
+        let link = try #require(service.unconfirmedLinks(of: [Self.id], since: begun)?.first)
+        service.store.feed(.commandWaits, link)
+        _ = await service.step(toHolder: holder.id)
+        #expect(service.unconfirmedLinks(of: nil, since: begun) == [])
     }
 
     @Test("an owner that learns of a take-over during a deletion names the new owner")

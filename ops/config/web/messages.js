@@ -1,6 +1,6 @@
 // The search, held mail, and the story of one message.
 import {advice, badge, facts, fill, h, plainTable, plural, points, sender, size, table, text, time} from './dom.js';
-import {action, field, get, link, missing, panel, plain, post, searchForm, teaching, tenantField, user} from './page.js';
+import {action, field, get, link, missing, panel, plain, post, searchForm, teaching, tenantField, unconfirmed, user} from './page.js';
 import {bounceCauses} from './causes.js';
 import {mailingActions, mailingOrders, mailingState} from './mailings.js';
 import {encoded} from './names.js';
@@ -130,8 +130,9 @@ function outcome(entry, events, isQuarantined) {
 
 function changes(id, entry) {
   const change = (label, verb, role, explanation, tone) => (!user.tenant || ['retry', 'delete'].includes(verb)) && action(label, role, {explanation, tone, async run({reason}) {
-    if (!(await post(`messages/${id}/${verb}`, {reason})).changed) throw new Error('Nothing was changed. The message is being delivered or is gone, or its node is down.');
-    return 'Done.';
+    const result = await post(`messages/${id}/${verb}`, {reason});
+    if (!result.changed) throw new Error('Nothing was changed. The message is being delivered or is gone, or its node is down.');
+    return 'Done.' + unconfirmed(result);
   }});
   return [
     entry.hold ? change('Release', 'release', 'administrator', 'Ends the first hold of the message.')

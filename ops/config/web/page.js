@@ -31,6 +31,10 @@ export const tenantField = given => !user.tenant && field('Tenant', 'tenant', gi
 export const missing = unanswered => (Array.isArray(unanswered) ? unanswered.map(each => [each.node, each.reason]) : Object.entries(unanswered ?? {}))
   .map(([name, reason]) => h('p', {class: 'warn'}, 'The data of ', text(name), ' is missing: ', text(reason), '.'));
 
+/** The end of the notice about these changes of mail. */
+export const unconfirmed = (...results) => results.some(result => result.holdersBehind?.length)
+  ? ' A second server does not have this change yet, so a failure can still undo it.' : '';
+
 /**
  * A section that loads by itself, so that a slow one delays no other.
  * With `seconds` it loads again while it is shown, except while the user works in it.

@@ -1,5 +1,5 @@
 import {badge, exact, facts, h, plainTable, plural, points, sender, size, table, text, time, visible} from './dom.js';
-import {action, choice, field, get, link, may, panel, plain, post, searchForm, teaching, tenantField, user} from './page.js';
+import {action, choice, field, get, link, may, panel, plain, post, searchForm, teaching, tenantField, unconfirmed, user} from './page.js';
 import {scoreSheet} from './messages.js';
 import {senderEntries} from './orders.js';
 
@@ -40,7 +40,7 @@ function selection() {
       const ids = chosen(), results = [];
       for (let start = 0; start < ids.length; start += 20) results.push(...(await post(`quarantine/${verb}`, {ids: ids.slice(start, start + 20), reason})).results);
       const changed = results.filter(result => !result.problem).length;
-      return `${plural(changed, 'message')} ${done}.${changed < ids.length ? ` ${ids.length - changed} not: dangerous, gone, or on a node that is down.` : ''}`;
+      return `${plural(changed, 'message')} ${done}.${changed < ids.length ? ` ${ids.length - changed} not: dangerous, gone, or on a node that is down.` : ''}${unconfirmed(...results)}`;
     },
   });
   return h('div', {class: 'row'}, h('label', {class: 'check'}, h('input', {type: 'checkbox', onchange(event) { for (const box of boxes()) box.checked = event.target.checked; }}), 'Select all'),
@@ -64,7 +64,8 @@ function change(label, verb, role, entry, options) {
       const body = {ids: [entry.id], reason, recipient: recipient || undefined, allowDangerous: verb === 'release' && entry.isAdministratorOnly};
       const [result] = (await post(`quarantine/${verb}`, body)).results;
       if (!result || result.problem) throw new Error(result?.problem ?? 'The message is no longer in quarantine, or its node is down.');
-      return verb === 'delete' ? 'Deleted.' : result.heldBy ? `Released, but still held by ${plain(result.heldBy)}.` : 'Released. It is being delivered.';
+      const done = verb === 'delete' ? 'Deleted.' : result.heldBy ? `Released, but still held by ${plain(result.heldBy)}.` : 'Released. It is being delivered.';
+      return done + unconfirmed(result);
     },
   });
 }

@@ -130,7 +130,7 @@ package final class DroppedMail: Service {
         let (isOnPurpose, ownership) = (
             selection.isOnPurpose(members: cluster.members.map(\.name)), ownership()
         )
-        await ownership?.awaitPromises()
+        await ownership?.awaitPromises(for: nil)
         return try await change(selection) { dispatcher, envelopes in
             let meant = envelopes.filter {
                 isOnPurpose || !($0.droppingMember == Self.erasure || $0.isLeftover)

@@ -58,7 +58,7 @@ extension RelayNode {
     private func bounce(_ filter: QueueFilter, _ author: DropAuthor) async throws -> QueueChangeAnswer {
         var answer = QueueChangeAnswer(action: .bounce, dryRun: false, matched: 0, changed: 0, ids: [])
         let begun = WallClock.now()
-        await copies.awaitPromises()
+        await copies.awaitPromises(for: filter.wholeIDs)
         let losses = copies.losses
         var (cursor, bounced) = (String?.none, [QueueID]())
         repeat {

@@ -79,12 +79,12 @@ extension RelayNode {
             Self.operation(action), by: caller.recordName, reason: request.reason, isDryRun: request.dryRun,
             overruling: Set(blocked), member: member, keepsArchiveCopies: caller.tenant != nil)
         // A whole id needs no walk through the queue.
-        let selection: QueueSelection = request.filter.id.flatMap { QueueID($0) }.map { .ids([$0]) } ?? .all
+        let selection: QueueSelection = request.filter.wholeIDs.map { .ids($0) } ?? .all
         let fits: @Sendable (QueueItem) -> Bool = { request.filter.matches(QueueEntry($0), now: now) }
         let refusals =
             action == .release && !request.dryRun ? try await scanBeforeRelease(selection, where: fits) : [:]
         let concernsHolders = !request.dryRun && action != .retry
-        if concernsHolders { await copies.awaitPromises() }
+        if concernsHolders { await copies.awaitPromises(for: request.filter.wholeIDs) }
         let losses = copies.losses
         let report = try await carryOut(order, on: selection) { refusals[$0.envelope.id] == nil && fits($0) }
         if !request.dryRun { metrics.operatorActions.increment() }

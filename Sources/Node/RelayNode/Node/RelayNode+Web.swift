@@ -13,6 +13,7 @@ import MailValues
 import NodeConfiguration
 import Pacing
 import Quarantine
+import QueueCopies
 import QueueEngine
 import QueueStorage
 import SMTPProtocol
@@ -73,10 +74,14 @@ extension RelayNode {
         var schema = AdminAPI.schema
         var changed: Int
         var unanswered: [String: String]
+        /// The members that have a copy, and have not stored the change.
+        var holdersBehind: [String]?
     }
 
     private static let (queueCall, queueRowsMost) = ("views/queued", 50)
     private static let (changeCall, destinationsCall) = ("views/change", "views/destinations")
+    /// The answer to a change has no room for these names, because 0.3.0 reads it as a flag.
+    private static let holdersBehindCall = "views/holders-behind"
 
     func views(_ context: ServiceContext) -> ClusterViews {
         let (store, dispatcher, metrics, filter) = (store, dispatcher, metrics, filter)
@@ -156,8 +161,22 @@ extension RelayNode {
                 since: request.caller.tenant?.since)
             let all = await cluster.sharing.askAll(
                 Self.changeCall, change, for: Bool.self, timeout: .seconds(20))
-            return Changed(changed: all.answers.count { $0.answer }, unanswered: all.unanswered)
+            let changers = all.answers.filter(\.answer).map(\.member)
+            return Changed(
+                changed: changers.count, unanswered: all.unanswered,
+                holdersBehind: action == .retry ? nil : await holdersBehind(changers))
         }
+    }
+
+    /// The holders that lack changes of these members. Nil if there is none.
+    private func holdersBehind(_ names: [String]) async -> [String]? {
+        var behind: [String] = []
+        for member in cluster.sharing.members where names.contains(member.name) {
+            behind +=
+                (try? await cluster.sharing.ask(member, Self.holdersBehindCall, true, timeout: .seconds(2)))
+                ?? []
+        }
+        return behind.isEmpty ? nil : behind
     }
 
     func answerViewCalls() {
@@ -186,6 +205,7 @@ extension RelayNode {
                 overview.rows.sorted { ($0.rules.count, $0.ready) > ($1.rules.count, $1.ready) }.prefix(200))
             return overview
         }
+        cluster.sharing.answer(Self.holdersBehindCall, to: Bool.self) { [copies] _ in await copies.flush() }
         cluster.sharing.answerCaller(Self.changeCall, to: MessageChange.self) {
             [weak self] change, member -> Bool in
             guard let self, let action = change.action, let id = change.id.flatMap({ QueueID($0) }) else {
@@ -200,7 +220,11 @@ extension RelayNode {
             let other = member.id == cluster.sharing.ownMember.id ? nil : member.name
             if action == .bounce, let other {
                 let author = DropAuthor(by: caller.recordName, reason: change.reason, member: other)
-                return try await dropped.bounce(id, author)
+                await copies.awaitPromises(for: [id])
+                let losses = copies.losses
+                guard try await dropped.bounce(id, author) else { return false }
+                _ = try await tellHolders(of: [id], since: losses)
+                return true
             }
             var filter = QueueFilter()
             filter.id = id.description

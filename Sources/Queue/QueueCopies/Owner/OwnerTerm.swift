@@ -59,6 +59,8 @@ struct OwnerTerm: Sendable, Equatable {
         case verdict(Verdict, isHolderGone: Bool)
         /// The holder is not reached, and no call would show that before new mail depends on it.
         case silentWhileIdle
+        /// A command needs an answer that shows that the holder is reached now.
+        case commandWaits
         case wasSlow
         case refusedCopies
         /// The holder may have started again, or the observers may have a `Lapse` about it.
@@ -115,6 +117,10 @@ struct OwnerTerm: Sendable, Equatable {
     private(set) var callTime = Duration.zero
     /// An answer in a window has reported a change, which a single call must confirm.
     private var needsSingleCall = false
+    /// When the latest call that has an answer was made.
+    private var answeredCallAt = Timestamp.longAgo
+    /// When the latest command began that needs an answer.
+    private var commandAt = Timestamp.longAgo
     private var parkedUntil = Timestamp.longAgo
     private var slowUntil = Timestamp.longAgo
     private var avoidedUntil = Timestamp.longAgo
@@ -138,6 +144,7 @@ struct OwnerTerm: Sendable, Equatable {
         case .calling(let patience): return prepareCall(patience, now)
         case .answered(let answer, let sentAt, let patience, let wasCurrent):
             (contact, needsSingleCall) = (.answered(at: now), false)
+            answeredCallAt = max(answeredCallAt, sentAt)
             (calledAt, callTime) = (.forever, max(now - sentAt, callTime / 2))
             isHolderBehind = answer.isBehind || isHolderBehind && !wasCurrent
             (isHolderHandingOver, isHolderFull) = (answer.isHandingOver, answer.isFull)
@@ -160,6 +167,7 @@ struct OwnerTerm: Sendable, Equatable {
         case .verdict(.void, _), .verdict(.alone, _): return [.end(isVoid: true)]
         case .verdict(.undecided, _): break
         case .silentWhileIdle: if case .answered = contact { contact = .failing(since: now) }
+        case .commandWaits: commandAt = now
         case .wasSlow: slowUntil = now + Self.slowTime
         case .refusedCopies: avoidedUntil = now + Self.avoidance
         case .holderMayBeBehind: isHolderBehind = true
@@ -303,6 +311,13 @@ extension OwnerTerm {
         if case .answered(let at) = contact { at >= recently(now) } else { false }
     }
 
+    /// Whether a change that is made now will reach the holder before a take-over.
+    ///
+    /// † A promise outlasts a broken link by some seconds, so the holder must also have answered a call made since `begun`.
+    func isSafeToChange(since begun: Timestamp, now: Timestamp) -> Bool {
+        rightUntil == .forever || isParked(at: now) || rightUntil >= now && answeredCallAt >= begun
+    }
+
     private func recently(_ now: Timestamp) -> Timestamp { now - (Self.lateness + callTime * 2) }
 
     /// Whether only a call can show that the holder is back, has room again, or has cancelled its leave.
@@ -330,7 +345,10 @@ extension OwnerTerm {
 
     /// Whether a call is due although there is nothing to send.
     func needsCall(hasCopies: Bool, terms: TakeOverTerms, now: Timestamp) -> Bool {
-        guard case .answered(let at) = contact, !isHolderBehind, !needsSingleCall else { return true }
+        guard case .answered(let at) = contact, answeredCallAt >= commandAt, !isHolderBehind, !needsSingleCall
+        else {
+            return true
+        }
         // The holder takes nothing over by time until a call has told it the new terms.
         let hasNewTerms = terms.patience != nil && !record.isTimed
         return hasCopies && (hasNewTerms || at + terms.callInterval <= now)
