@@ -164,10 +164,17 @@ def test_changes_reach_a_member_whose_link_to_the_writer_is_broken(world):
     first = writer(nodes)
     apart = next(node for node in nodes if node is not first)
     world.sever(first, apart)
+
+    def suspend(wanted):
+        put(first, "acme", suspended=wanted)
+        wait_for(lambda: apart.get("tenants/acme").get("suspended", False) == wanted, "the change")
+
+    suspend(True)
+    wait_for(lambda: all("not connected" in node.run("members").stdout for node in (first, apart)), "the end of the link")
+    assert apart.get("customers/status")["obstacle"] == "the writer does not answer"
     begun = time.monotonic()
-    for suspended in True, False, True, False, True:
-        put(first, "acme", suspended=suspended)
-        wait_for(lambda wanted=suspended: apart.get("tenants/acme").get("suspended", False) == wanted, "the change")
+    for wanted in [False, True] * 3:
+        suspend(wanted)
     # The comparison of the logs alone would need 30 s for each change.
     assert time.monotonic() - begun < 90
     assert not apart.send("sam@remote.example", ANNA, port=587, login=LOGIN).accepted

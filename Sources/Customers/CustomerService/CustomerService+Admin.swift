@@ -288,7 +288,8 @@ extension CustomerService {
         }
         for (member, number) in all.answers { status.members[member] = number }
         // Only the member that tries to begin knows why it cannot.
-        let id = livingWriter?.id ?? log.candidate
+        let unlinked = log.writer.flatMap { log.roster?.unlinked.contains($0) == true ? $0 : nil }
+        let id = livingWriter?.id ?? unlinked ?? log.candidate
         if let member = members.first(where: { $0.id == id }), all.unanswered[member.name] == nil {
             status.obstacle = try? await context.cluster.ask(
                 member, Self.writerCall, true, timeout: .seconds(2))

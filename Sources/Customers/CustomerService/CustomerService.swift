@@ -127,7 +127,7 @@ package final class CustomerService: Service {
                         log.wakeup.request()
                     }
                 }
-                for member in log.membersBehind where relaying.withLock({ $0.insert(member).inserted }) {
+                for member in log.membersToRelayTo where relaying.withLock({ $0.insert(member).inserted }) {
                     group.addTask { [self] in
                         await relay(to: member)
                         relaying.withLock { _ = $0.remove(member) }
@@ -141,11 +141,11 @@ package final class CustomerService: Service {
         }.value
     }
 
-    /// Returns when the member has answered the writer with a new position, or is not behind any more.
+    /// Returns when the member has answered the writer with a new position, or needs no relay any more.
     private func relay(to member: NodeID) async {
         let known = log.state.withLock { $0.known[member] }
         var relayed = LogPosition()
-        while (try? await Task.sleep(for: Self.relayDelay)) != nil, log.membersBehind.contains(member),
+        while (try? await Task.sleep(for: Self.relayDelay)) != nil, log.membersToRelayTo.contains(member),
             log.state.withLock({ $0.known[member] }) == known
         {
             relayed = await log.relay(to: member, after: relayed) ?? relayed

@@ -1,4 +1,5 @@
 import ClusterInterface
+import ClusterSharing
 import MailValues
 import Synchronization
 import Timers
@@ -9,6 +10,9 @@ import Timers
 /// because the writer has it only from that delegate.
 extension ObjectLog {
     private static let relayTimeout = Duration.seconds(2)
+
+    /// The members whose link may have just broken, and those whose link is known to be down. Empty unless this node writes.
+    var membersToRelayTo: Set<NodeID> { isLeading ? Set(membersBehind).union(roster?.unlinked ?? []) : [] }
 
     /// Asks a delegate that has more than `position`. Returns the member's position from before its fetch, if it has answered.
     func relay(to member: NodeID, after position: LogPosition) async -> LogPosition? {

@@ -27,6 +27,7 @@ extension ClusterService {
                 member.book.members)
         }
         roster.parked = member.parked
+        roster.unlinked = member.present.intersection(roster.others.filter { !$0.isAlive }.map(\.id))
         roster.older = member.others.filter { member.abilities[$0]?.contains(.sharing) == false }
         roster.withoutAgreement = member.others.filter { member.abilities[$0]?.contains(.agreement) != true }
         roster.admitted = member.others.subtracting(member.history.absent).filter(member.sharesMail).union([

@@ -73,6 +73,8 @@ package actor ClusterService {
         var availability: [NodeID: MemberAvailability] = [:]
         /// Whether each member is alive and its control link works.
         var isRunning: [NodeID: Bool] = [:]
+        /// The members that count as alive, whether or not their link works.
+        var present: Set<NodeID> = []
         /// The driver has stopped.
         var hasEnded = false
         var linked = LinkWatch()
