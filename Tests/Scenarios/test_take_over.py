@@ -271,6 +271,17 @@ def test_a_release_right_after_a_link_breaks_is_not_undone(world, fault):
     expect_once(world, [caught], nodes)
 
 
+def test_a_hold_during_a_take_over_says_that_it_is_incomplete(world):
+    owner, holder = world.cluster(2)
+    sent = queue_copied(world, owner, [holder])
+    owner.wipe()
+    holder.slow_disk(1)
+    world.evict(owner, holder)
+    words = "queue", "hold", "--all", "--all-nodes", "--yes", "--reason", "scenario"
+    wait_for(lambda: "run the command again" not in holder.run(*words).stderr, "a hold without a warning")
+    assert not copies(holder) and holder.get("status")["queue"]["messages"] == len(sent)
+
+
 def test_recovering_a_mistake_does_not_send_what_a_take_over_has_left(world):
     owner, *others = nodes = world.cluster(3)
     world.await_etcd(nodes)

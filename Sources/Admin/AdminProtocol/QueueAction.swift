@@ -51,7 +51,7 @@ package struct QueueChangeAnswer: Codable, Hashable, Sendable {
     package var otherNodes: [String]?
     /// With `allNodes`: the members that have answered.
     package var nodes: [String]?
-    /// With `allNodes`: the reason for each member that has not. Nil if there are none.
+    /// The reason for each member whose mail was not covered, or only in part. Nil if there are none.
     package var unanswered: [String: String]?
     /// Some of them, at most a hundred.
     package var ids: [String]

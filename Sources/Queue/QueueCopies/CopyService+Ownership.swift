@@ -1,3 +1,4 @@
+import HandoverProtocol
 package import MailValues
 import QueueEngine
 import Synchronization
@@ -42,6 +43,15 @@ extension CopyService: MailOwnership {
             return link.term.rightUntil < now ? link.holder : nil
         }
         return holder.map(context.name(of:))
+    }
+
+    /// Whether copies are about to become this node's own mail. A change of its queue does not cover them yet.
+    package var isTakingOver: Bool {
+        holder.state.withLock { state in
+            state.pairs.contains { owner, pair in
+                !pair.copies.places.isEmpty && (pair.term.isTakenOver || state.gone[owner] == .evicted)
+            }
+        }
     }
 
     /// How many messages this node has given up to each member. Read it before a change, for `possibleNewOwners`.

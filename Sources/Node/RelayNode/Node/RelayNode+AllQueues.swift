@@ -32,10 +32,23 @@ extension RelayNode {
         let all = await sharing.askAll(Self.call, change, for: QueueChangeAnswer.self, timeout: Self.timeout)
         for (_, answer) in all.answers { sum.add(answer) }
         sum.ids = Array(sum.ids.prefix(100))
-        (sum.nodes, sum.unanswered) = (
-            all.answers.map(\.member), all.unanswered.isEmpty ? nil : all.unanswered
-        )
+        sum.nodes = all.answers.map(\.member)
+        if !all.unanswered.isEmpty { sum.unanswered = all.unanswered.merging(sum.unanswered ?? [:]) { $1 } }
         return sum
+    }
+
+    /// Runs a change of this node's queue, and adds a warning if a take-over may bring more mail that fits the filter.
+    func warningOfTakeOver<Failure>(
+        _ filter: QueueFilter, _ change: () async throws(Failure) -> QueueChangeAnswer
+    ) async throws(Failure) -> QueueChangeAnswer {
+        let isTakingOver = copies.isTakingOver
+        var answer = try await change()
+        if isTakingOver, filter.id == nil || answer.matched == 0 {
+            answer.unanswered = [
+                cluster.sharing.ownMember.name: "it is still taking over the mail of another member"
+            ]
+        }
+        return answer
     }
 
     func answerQueueCalls() {
@@ -46,11 +59,13 @@ extension RelayNode {
             }
             let (caller, request) = (Caller(login: change.by, tenant: nil), change.request)
             let other = member.id == cluster.sharing.ownMember.id ? nil : member.name
-            guard change.action == .bounce, !request.dryRun, let other else {
-                return try await self.change(change.action, request, by: caller, member: other)
+            return try await warningOfTakeOver(request.filter) {
+                guard change.action == .bounce, !request.dryRun, let other else {
+                    return try await self.change(change.action, request, by: caller, member: other)
+                }
+                return try await self.bounce(
+                    request.filter, DropAuthor(by: caller.recordName, reason: request.reason, member: other))
             }
-            return try await bounce(
-                request.filter, DropAuthor(by: caller.recordName, reason: request.reason, member: other))
         }
     }
 
@@ -58,8 +73,8 @@ extension RelayNode {
     private func bounce(_ filter: QueueFilter, _ author: DropAuthor) async throws -> QueueChangeAnswer {
         var answer = QueueChangeAnswer(action: .bounce, dryRun: false, matched: 0, changed: 0, ids: [])
         let begun = WallClock.now()
-        await copies.awaitPromises(for: filter.wholeIDs)
         let losses = copies.losses
+        await copies.awaitPromises(for: filter.wholeIDs)
         var (cursor, bounced) = (String?.none, [QueueID]())
         repeat {
             let page = try await queuePage(filter, limit: Self.bouncedAtOnce, cursor: cursor)
@@ -70,7 +85,9 @@ extension RelayNode {
             cursor = ids.isEmpty ? nil : page.next
         } while cursor != nil
         answer.changed = bounced.count
-        if !bounced.isEmpty { answer.holdersBehind = try await tellHolders(of: bounced, since: losses) }
+        if !bounced.isEmpty || copies.losses != losses {
+            answer.holdersBehind = try await tellHolders(of: bounced, since: losses)
+        }
         return answer
     }
 }

@@ -61,7 +61,9 @@ extension RelayNode {
         _ action: QueueAction, _ request: QueueChangeRequest, by caller: Caller
     ) async throws(AdminProblem) -> QueueChangeAnswer {
         guard request.allNodes != true else { return try await changeOnAllNodes(action, request, by: caller) }
-        var answer = try await change(action, request, by: caller, member: nil)
+        var answer = try await warningOfTakeOver(request.filter) { () throws(AdminProblem) in
+            try await change(action, request, by: caller, member: nil)
+        }
         let others = cluster.sharing.otherMembers.map(\.name).sorted()
         answer.otherNodes = others.isEmpty ? nil : others
         return answer
@@ -84,8 +86,8 @@ extension RelayNode {
         let refusals =
             action == .release && !request.dryRun ? try await scanBeforeRelease(selection, where: fits) : [:]
         let concernsHolders = !request.dryRun && action != .retry
-        if concernsHolders { await copies.awaitPromises(for: request.filter.wholeIDs) }
         let losses = copies.losses
+        if concernsHolders { await copies.awaitPromises(for: request.filter.wholeIDs) }
         let report = try await carryOut(order, on: selection) { refusals[$0.envelope.id] == nil && fits($0) }
         if !request.dryRun { metrics.operatorActions.increment() }
         guard refusals.isEmpty else { throw Self.problem(unreleased: refusals, released: report.changed) }
@@ -93,7 +95,7 @@ extension RelayNode {
             action: action, dryRun: request.dryRun, matched: report.matched, changed: report.changed,
             inapplicable: report.inapplicable, stillHeld: report.stillHeld > 0 ? report.stillHeld : nil,
             offered: report.offered > 0 ? report.offered : nil, ids: report.ids.map(\.description))
-        if concernsHolders, report.changed > 0 {
+        if concernsHolders, report.changed > 0 || copies.losses != losses {
             answer.holdersBehind = try await tellHolders(of: report.ids, since: losses)
         }
         return answer
@@ -108,7 +110,7 @@ extension RelayNode {
         guard owners.isEmpty else {
             throw AdminProblem(
                 .unavailable,
-                "the change is stored only on this node, and \(owners) may have taken the mail over",
+                "\(owners) may have taken the mail over without this change",
                 advice: "repeat the command on \(owners)")
         }
         return behind.isEmpty ? nil : behind
