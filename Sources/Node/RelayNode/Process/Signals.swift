@@ -33,6 +33,8 @@ package final class Signals: Sendable {
         }
         source.activate()
         signal(SIGPIPE, SIG_IGN)
+        // A limit on the file size must only fail the write, as a full disk does.
+        signal(SIGXFSZ, SIG_IGN)
         for number in handlers.keys { Self.catchSignal(number) }
         Self.unblock(Array(handlers.keys))
     }
