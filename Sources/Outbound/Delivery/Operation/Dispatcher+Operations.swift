@@ -214,7 +214,7 @@ extension Dispatcher {
         // The operator's reason is for us; the sender hears that a person decided.
         let reply = Reply(554, EnhancedStatus(5, 7, 0), "Returned by the postmaster")
         for envelope in batch {
-            guard let works = seize(envelope.id) else {
+            guard seams.hasRight?(envelope.id, nil) != false, let works = seize(envelope.id) else {
                 report.busy += 1
                 continue
             }
@@ -227,7 +227,9 @@ extension Dispatcher {
                 }
                 throw error
             }
-            if case (var envelope, let works)? = load(jointly: works) {
+            // The right to deliver can end during that commit. The entries are then put off, not bounced.
+            let loaded = load(jointly: works)
+            if case (var envelope, let works)? = loaded {
                 // The operator wants the bounce. A bounce itself can get none.
                 if !envelope.isOwnBounce { envelope.quarantineOnFailure = nil }
                 let keepsCopies = !envelope.waitingWithoutCopies.isEmpty
@@ -240,7 +242,7 @@ extension Dispatcher {
                 }
                 await settle(makeRecord(envelope, parts[0], more: Array(parts.dropFirst()), worker: nil))
             }
-            report.count(envelope.id)
+            if loaded?.works.count == works.count { report.count(envelope.id) } else { report.busy += 1 }
         }
     }
 

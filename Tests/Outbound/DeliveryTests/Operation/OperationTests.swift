@@ -13,13 +13,13 @@ struct OperationTests {
     }
 
     /// Ten messages that were deferred once, five for each of two senders.
-    private func deferredFixture() -> DeliveryFixture {
+    private func deferredFixture(lossOfRight: Flag? = nil) -> DeliveryFixture {
         DeliveryFixture(
             dialer: ScriptedDialer(answering: { transaction, _, _ in
                 transaction.reversePath == .null || transaction.dsnEnvelopeID == nil
                     ? .allTaken(transaction)
                     : .allRefused(transaction, Reply(450, nil, "later"), command: "RCPT")
-            }))
+            }), lossOfRight: lossOfRight)
     }
 
     private func fill(_ fixture: DeliveryFixture) async -> [QueueID] {
@@ -169,6 +169,19 @@ struct OperationTests {
             text.contains("the postmaster or a policy of this mail system")
                 && !text.contains("The receiving system"))
         #expect(fixture.store.contents.envelopes.count == 7)
+    }
+
+    @Test("a bounce without the right to deliver is not counted")
+    func bounceWithoutRight() async {
+        let isLost = Flag()
+        let fixture = deferredFixture(lossOfRight: isLost)
+        await fixture.run {
+            let ids = await fill(fixture)
+            isLost.raise()
+            let report = try? await fixture.dispatcher.carryOut(order(.bounce), on: .ids([ids[0]]))
+            #expect(report?.changed == 0 && report?.busy == 1)
+            #expect(fixture.store.contents.envelopes[ids[0]] != nil)
+        }
     }
 
     @Test("a message for many domains that is bounced makes one report, of all its recipients")
