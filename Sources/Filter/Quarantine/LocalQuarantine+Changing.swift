@@ -199,7 +199,8 @@ extension LocalQuarantine {
         if let newOwner {
             return .init(
                 id: result.id,
-                problem: "\(newOwner) may have taken it over; \(order.action.rawValue) it there")
+                problem: "\(newOwner) may have taken it over; try again, or \(order.action.rawValue) it there"
+            )
         }
         if order.action == .release {
             if let refusal = refusal(of: order, envelope, record, scan: scan, &changes) { return refusal }

@@ -1,3 +1,4 @@
+import ClusterInterface
 import HandoverProtocol
 package import MailValues
 import QueueEngine
@@ -20,6 +21,29 @@ extension CopyService: MailOwnership {
         }
         let limit = min(end - begun + Self.clockSlack, Self.promisePatience.upperBound)
         await progress.wait(atMost: limit) { self.unconfirmedLinks(of: ids, since: begun) == [] }
+        // A holder that runs is only slow, and will renew its promise.
+        await progress.wait(atMost: max(.zero, Self.promisePatience.upperBound - (context.uptime() - begun)))
+        { [self] in
+            (unconfirmedLinks(of: ids, since: begun) ?? []).allSatisfy {
+                context.member(store.link($0, \.holder))?.isAlive != true
+            }
+        }
+    }
+
+    package func flush() async -> [String] {
+        let number = flushes.withLock {
+            $0.requested += 1
+            return $0.requested
+        }
+        let done: Void? = await Timeout.answer(within: Self.promisePatience.upperBound) { [self] in
+            await flushTurns.run { [self] in
+                let (requested, served) = flushes.withLock { $0 }
+                guard served < number else { return }
+                await sendChanges()
+                flushes.withLock { $0.served = requested }
+            }
+        }
+        return holderNames(where: done == nil ? \.hasUnconfirmedChanges : \.missesChanges)
     }
 
     /// The links whose holder may take one of the messages over without a change that is made now. Nil during the start.

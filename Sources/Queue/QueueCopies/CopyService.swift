@@ -35,6 +35,9 @@ package final class CopyService: Service {
     let told = Mutex((revision: -1, copies: [NodeID: Int](), at: Timestamp.longAgo))
     /// The result of a slow comparison, and until when it stands for the next ones.
     let verified = Mutex<(doubled: Int?, until: ContinuousClock.Instant)?>(nil)
+    /// The runs of `sendChanges`. One run serves all commands that asked before it began.
+    let flushes = Mutex((requested: 0, served: 0))
+    let flushTurns = SerialTasks<Void>()
     private let links = Mutex<[Link]>([])
     let claims = Wakeup()
     private let lingering = Wakeup()
@@ -304,21 +307,18 @@ package final class CopyService: Service {
         return holderNames(where: holdsCopies)
     }
 
-    package func flush() async -> [String] {
+    /// Sends what is waiting now, and reports it to the observers if its holder fails.
+    func sendChanges() async {
         let hasChanges: (HolderLink) -> Bool = { $0.hasUnconfirmedChanges && !$0.term.isFailing }
         await onEachLink(where: hasChanges) { [store] index in
             for _ in 0...store.link(index, \.later.count) / CopyingStore.jobsPerBatch + 1 {
                 guard await store.step(index) else { return }
             }
         }
-        let isBehind: (HolderLink) -> Bool = {
-            $0.hasUnconfirmedChanges && ($0.term.isFailing || !$0.term.isRunning)
-        }
-        await onEachLink(where: isBehind) { [store] in await store.reportLapse($0) }
-        return holderNames(where: isBehind)
+        await onEachLink(where: \.missesChanges) { [store] in await store.reportLapse($0) }
     }
 
-    private func holderNames(where isMeant: (HolderLink) -> Bool) -> [String] {
+    func holderNames(where isMeant: (HolderLink) -> Bool) -> [String] {
         store.state.withLock { $0.links.filter(isMeant).map(\.holder) }.compactMap {
             context.member($0)?.name
         }

@@ -111,7 +111,7 @@ extension RelayNode {
             throw AdminProblem(
                 .unavailable,
                 "\(owners) may have taken the mail over without this change",
-                advice: "repeat the command on \(owners)")
+                advice: "repeat the command here and on \(owners)")
         }
         return behind.isEmpty ? nil : behind
     }

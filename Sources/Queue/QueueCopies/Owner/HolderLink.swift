@@ -78,6 +78,7 @@ struct HolderLink {
     var hasCopies: Bool { tally.all > 0 }
     var hasWork: Bool { !urgent.isEmpty || !later.isEmpty || !strays.isEmpty || term.hasWork }
     var hasUnconfirmedChanges: Bool { !later.isEmpty || isSendingLater }
+    var missesChanges: Bool { hasUnconfirmedChanges && (term.isFailing || !term.isRunning) }
     var lacksNoChange: Bool { term.state == .open && later.isEmpty && window == nil }
 
     var waiters: [Countdown] {
