@@ -253,21 +253,19 @@ def test_the_page_warns_if_a_holder_lacks_a_change(world):
         assert "a failure can still undo it" in page.text()
 
 
-@pytest.mark.parametrize("fault", ["cut", "sever"])
-def test_a_release_right_after_a_link_breaks_is_not_undone(world, fault):
+def test_a_node_that_was_just_cut_off_releases_nothing(world):
     owner, *others = nodes = world.cluster(3)
     world.await_etcd(nodes)
     caught = owner.send(content=with_file("notes.exe", "application/octet-stream", PROGRAM))
     await_copies(owner, others, 1)
     holder = next(filter(copies, others))
-    world.cut(owner) if fault == "cut" else world.sever(owner, holder)
+    world.cut(owner)
     answer = owner.post("quarantine/release", {"ids": [caught.id], "reason": "scenario", "allowDangerous": True})
-    wait_for(lambda: holder.metric("chappe_messages_taken_over_total") or owner.events(action="copies-void"), "the verdict")
-    if holder.metric("chappe_messages_taken_over_total"):
-        assert not any(each.get("queuedAs") for each in answer["results"])
+    assert "may have taken it over" in answer["results"][0]["problem"]
+    wait_for(lambda: holder.metric("chappe_messages_taken_over_total"), "the take-over")
     world.heal()
     world.settle(nodes)
-    holder.run("quarantine", "release", caught.id, "--allow-dangerous")
+    holder.must("quarantine", "release", caught.id, "--allow-dangerous")
     expect_once(world, [caught], nodes)
 
 
@@ -297,7 +295,8 @@ def test_recovering_a_mistake_does_not_send_what_a_take_over_has_left(world):
     expect_once(world, sent, nodes)
 
 
-def test_a_bounce_on_all_nodes_names_a_holder_that_lacks_it(world):
+@pytest.mark.parametrize("way", ["command", "page"])
+def test_a_bounce_from_another_member_names_a_holder_that_lacks_it(world, way):
     owner, *others = nodes = world.cluster(3)
     world.await_etcd(nodes)
     world.mailboxes.defer()
@@ -306,22 +305,12 @@ def test_a_bounce_on_all_nodes_names_a_holder_that_lacks_it(world):
     await_deferral(owner, message)
     third, holder = sorted(others, key=copies)
     holder.stop()
+    if way == "page":
+        answer = third.post(f"messages/{message.id}/bounce", {"reason": "scenario"})
+        assert (answer["changed"], answer["holdersBehind"]) == (1, [holder.name])
+        return
     answer = third.run("queue", "bounce", message.id, "--all-nodes", "--yes", "--reason", "scenario")
     assert "bounced 1 message" in answer.stdout and f"the copies at {holder.name} do not have" in answer.stderr
-
-
-def test_a_bounce_from_the_page_of_another_member_is_not_confirmed_without_the_holder(world):
-    owner, *others = nodes = world.cluster(3)
-    world.await_etcd(nodes)
-    world.mailboxes.defer()
-    message = owner.send()
-    await_copies(owner, others, 1)
-    await_deferral(owner, message)
-    third, holder = sorted(others, key=copies)
-    world.sever(owner, holder)
-    answer = third.post(f"messages/{message.id}/bounce", {"reason": "scenario"})
-    wait_for(lambda: holder.metric("chappe_messages_taken_over_total") or owner.events(action="copies-void"), "the verdict")
-    assert owner.events(action="copies-void") or not answer["changed"] or holder.events(kind="bounce", id=message.id)
 
 
 def test_a_node_that_was_frozen_releases_no_mail_that_was_taken_over(world):

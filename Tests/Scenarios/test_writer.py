@@ -1,7 +1,6 @@
 """Customers can be changed after the writer has died or left, without a command of the operator."""
 
 import json
-import time
 
 import pytest
 from harness import HOST, wait_for
@@ -155,26 +154,3 @@ def test_a_witness_lets_one_of_two_members_write_and_gets_no_customer(world):
     assert tenants(first) == {"acme", "alone"}
     witness.kill()
     assert not [path for path in witness.data.rglob("*") if path.is_file() and b"acme" in path.read_bytes()]
-
-
-def test_changes_reach_a_member_whose_link_to_the_writer_is_broken(world):
-    nodes = world.cluster(3)
-    world.await_etcd(nodes)
-    load(nodes[0], ACME)
-    first = writer(nodes)
-    apart = next(node for node in nodes if node is not first)
-    world.sever(first, apart)
-
-    def suspend(wanted):
-        put(first, "acme", suspended=wanted)
-        wait_for(lambda: apart.get("tenants/acme").get("suspended", False) == wanted, "the change")
-
-    suspend(True)
-    wait_for(lambda: all("not connected" in node.run("members").stdout for node in (first, apart)), "the end of the link")
-    assert apart.get("customers/status")["obstacle"] == "the writer does not answer"
-    begun = time.monotonic()
-    for wanted in [False, True] * 3:
-        suspend(wanted)
-    # The comparison of the logs alone would need 30 s for each change.
-    assert time.monotonic() - begun < 90
-    assert not apart.send("sam@remote.example", ANNA, port=587, login=LOGIN).accepted

@@ -16,14 +16,18 @@ package enum OrderedTable: UInt8, Sendable, CaseIterable {
 package struct MemberIdentity: Sendable, Hashable {
     package var id: NodeID
     package var name: String
+    /// It runs, and this node can call it.
     package var isAlive: Bool
+    /// This node cannot call it, but no member suspects it. Only the link between the two is broken.
+    package var isUnlinked: Bool
     /// A witness only votes and runs etcd. The operator's token decides this, for as long as it is a member.
     package var isWitness: Bool
 
-    package init(id: NodeID, name: String, isAlive: Bool, isWitness: Bool = false) {
+    package init(id: NodeID, name: String, isAlive: Bool, isUnlinked: Bool = false, isWitness: Bool = false) {
         self.id = id
         self.name = name
         self.isAlive = isAlive
+        self.isUnlinked = isUnlinked
         self.isWitness = isWitness
     }
 }

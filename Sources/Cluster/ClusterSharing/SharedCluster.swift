@@ -20,8 +20,6 @@ package final class SharedCluster: ClusterAccess {
         package var witnesses: Set<NodeID> = []
         /// Members that have stopped on purpose, and are still expected back.
         package var parked: Set<NodeID> = []
-        /// Those of `others` that this node cannot reach, although they are not known to be down.
-        package var unlinked: Set<NodeID> = []
         /// Members whose version has no shared tables and no calls.
         package var older: Set<NodeID> = []
         /// Members that are not known to run version 0.4.0 or later.
@@ -83,12 +81,9 @@ package final class SharedCluster: ClusterAccess {
             sortedMembers.withLock { $0 = new.sortedMembers }
             return exchange(&roster, with: new)
         }
-        if (old.others, old.votingOnly, old.unlinked, old.withoutAgreement, old.departed, old.place?.cluster)
-            != (
-                new.others, new.votingOnly, new.unlinked, new.withoutAgreement, new.departed,
-                new.place?.cluster
-            )
-        {
+        if (old.others, old.votingOnly, old.withoutAgreement, old.departed, old.place?.cluster) != (
+            new.others, new.votingOnly, new.withoutAgreement, new.departed, new.place?.cluster
+        ) {
             for watcher in watchers.withLock({ $0 }) { watcher.request() }
         }
         calls.keepCalls(to: Set((new.others + new.votingOnly).filter(\.isAlive).map(\.id) + [new.own.id]))

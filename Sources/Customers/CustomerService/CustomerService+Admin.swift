@@ -288,8 +288,7 @@ extension CustomerService {
         }
         for (member, number) in all.answers { status.members[member] = number }
         // Only the member that tries to begin knows why it cannot.
-        let unlinked = log.writer.flatMap { log.roster?.unlinked.contains($0) == true ? $0 : nil }
-        let id = livingWriter?.id ?? unlinked ?? log.candidate
+        let id = livingWriter != nil || log.isWriterUnlinked ? log.writer : log.candidate
         if let member = members.first(where: { $0.id == id }), all.unanswered[member.name] == nil {
             status.obstacle = try? await context.cluster.ask(
                 member, Self.writerCall, true, timeout: .seconds(2))

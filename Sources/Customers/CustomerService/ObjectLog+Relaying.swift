@@ -1,5 +1,4 @@
 import ClusterInterface
-import ClusterSharing
 import MailValues
 import Synchronization
 import Timers
@@ -12,7 +11,9 @@ extension ObjectLog {
     private static let relayTimeout = Duration.seconds(2)
 
     /// The members whose link may have just broken, and those whose link is known to be down. Empty unless this node writes.
-    var membersToRelayTo: Set<NodeID> { isLeading ? Set(membersBehind).union(roster?.unlinked ?? []) : [] }
+    var membersToRelayTo: Set<NodeID> {
+        isLeading ? Set(membersBehind).union(cluster.otherMembers.filter(\.isUnlinked).map(\.id)) : []
+    }
 
     /// Asks a delegate that has more than `position`. Returns the member's position from before its fetch, if it has answered.
     func relay(to member: NodeID, after position: LogPosition) async -> LogPosition? {

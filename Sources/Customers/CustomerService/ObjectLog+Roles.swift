@@ -38,6 +38,12 @@ extension ObjectLog {
         return claims.max { $0.term < $1.term }?.writer ?? delegation.writer
     }
 
+    /// The writer works, but its changes reach this node late or not at all.
+    package var isWriterUnlinked: Bool {
+        let unlinked = cluster.members.filter(\.isUnlinked)
+        return !unlinked.isEmpty && unlinked.contains { $0.id == writer }
+    }
+
     /// The living delegates in the order in which they would write: the writer, its standbys, and the rest.
     var succession: [NodeID] {
         let (writer, standbys) = (writer, appointment?.holders?.standbys.compactMap { NodeID(hex: $0) } ?? [])

@@ -205,18 +205,6 @@ extension ClusterService {
             running > 0
                 ? .init(.ok, "\(running) other members are running")
                 : .init(.critical, "no other member is available to accept mail", advice: "`chappe members`"))
-        return findings + Self.majorityFindings(others: sharing.voters.filter { $0.id != member.me })
-    }
-
-    /// Two members have no majority to lose.
-    private static func majorityFindings(others: [MemberIdentity]) -> [Checkup.Finding] {
-        guard others.count > 1, 2 * others.count(where: \.isAlive) <= others.count + 1 else { return [] }
-        let down = others.filter { !$0.isAlive }.map(\.name).sorted().joined(separator: ", ")
-        return [
-            .init(
-                .critical,
-                "without this node the cluster has no majority, which take-overs and changes of customers need",
-                advice: "first start, replace or evict \(down)")
-        ]
+        return await findings + [remainingVoters().finding].compactMap { $0 }
     }
 }

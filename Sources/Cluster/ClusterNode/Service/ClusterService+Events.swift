@@ -137,9 +137,9 @@ extension ClusterService {
             member.book.isMember(node)
             ? MemberAvailability(state, isReached: member.reaches(node)) : .evicted
         if state == .parked { self.member?.parked.insert(node) } else { self.member?.parked.remove(node) }
-        let isPresent = state?.isPresent == true
-        if isPresent { self.member?.present.insert(node) } else { self.member?.present.remove(node) }
-        self.member?.isRunning[node] = isPresent && member.linked.contains(node)
+        let isUnlinked = (state == .alive || state == .draining) && !member.linked.contains(node)
+        if isUnlinked { self.member?.unlinked.insert(node) } else { self.member?.unlinked.remove(node) }
+        self.member?.isRunning[node] = state?.isPresent == true && member.linked.contains(node)
         if member.availability[node] != availability { await set(availability, of: node) }
         updateRoster()
     }

@@ -168,7 +168,7 @@ extension ClusterService {
         handle(clones: .evicted(node))
         member?.abilities[node] = nil
         member?.isRunning[node] = nil
-        member?.present.remove(node)
+        member?.unlinked.remove(node)
         member?.linked.forget(node)
         member?.withoutBulk.remove(node)
         if node == member?.me {

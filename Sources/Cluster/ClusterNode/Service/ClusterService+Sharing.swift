@@ -16,7 +16,7 @@ extension ClusterService {
         let others = member.others.sorted().map {
             MemberIdentity(
                 id: $0, name: names[$0] ?? "\($0)", isAlive: member.isRunning[$0] ?? false,
-                isWitness: member.book.isWitness($0))
+                isUnlinked: member.unlinked.contains($0), isWitness: member.book.isWitness($0))
         }
         roster.others = others.filter { member.sharesMail(with: $0.id) }
         roster.votingOnly = others.filter {
@@ -27,7 +27,6 @@ extension ClusterService {
                 member.book.members)
         }
         roster.parked = member.parked
-        roster.unlinked = member.present.intersection(roster.others.filter { !$0.isAlive }.map(\.id))
         roster.older = member.others.filter { member.abilities[$0]?.contains(.sharing) == false }
         roster.withoutAgreement = member.others.filter { member.abilities[$0]?.contains(.agreement) != true }
         roster.admitted = member.others.subtracting(member.history.absent).filter(member.sharesMail).union([

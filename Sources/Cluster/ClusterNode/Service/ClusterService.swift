@@ -73,8 +73,8 @@ package actor ClusterService {
         var availability: [NodeID: MemberAvailability] = [:]
         /// Whether each member is alive and its control link works.
         var isRunning: [NodeID: Bool] = [:]
-        /// The members that count as alive, whether or not their link works.
-        var present: Set<NodeID> = []
+        /// The members that are up, and that only this node cannot reach.
+        var unlinked: Set<NodeID> = []
         /// The driver has stopped.
         var hasEnded = false
         var linked = LinkWatch()
@@ -146,6 +146,7 @@ package actor ClusterService {
     package func attach(_ host: any ClusterHost) {
         self.host = host
         answerConsentCalls()
+        answerReachCalls()
     }
 
     // MARK: Start and end

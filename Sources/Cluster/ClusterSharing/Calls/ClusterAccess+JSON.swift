@@ -52,7 +52,7 @@ extension ClusterAccess {
         return await answers(of: members, to: name, octets, timeout: timeout)
     }
 
-    func answers<Answer: Decodable & Sendable>(
+    package func answers<Answer: Decodable & Sendable>(
         of members: [MemberIdentity], to name: String, _ request: [UInt8], timeout: Duration
     ) async -> MemberAnswers<Answer> {
         let results = await call(name, onEach: members.map(\.id), request, timeout: timeout)

@@ -125,7 +125,7 @@ extension RelayNode {
         if state.gap != nil, updateKnowledgeGap() != nil { return true }
         if log.awaitsImport { return true }
         guard !cluster.sharing.currentRoster.others.isEmpty else { return false }
-        return !state.isConfirmed || state.wasAway || log.isJoining || isCutOff
+        return !state.isConfirmed || state.wasAway || log.isJoining || isCutOff || log.isWriterUnlinked
             || sharedConfiguration.choice.failure != nil
     }
 

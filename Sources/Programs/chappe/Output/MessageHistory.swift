@@ -21,7 +21,7 @@ enum MessageHistory {
                 Table.harmless("              \($0)")
             }
         }
-        lines.append(Table.harmless(endByFilter(explanation) ?? end(explanation.entry, now: now)))
+        lines.append(Table.harmless(endByFilter(explanation) ?? end(explanation, now: now)))
         return lines
     }
 
@@ -65,8 +65,11 @@ enum MessageHistory {
             : "It is in quarantine: chappe quarantine show \(explanation.id)"
     }
 
-    private static func end(_ entry: QueueEntry?, now: Timestamp) -> String {
-        guard let entry else { return "It is not in the queue any more." }
+    private static func end(_ explanation: Explanation, now: Timestamp) -> String {
+        guard let entry = explanation.entry else {
+            return explanation.unanswered?.isEmpty == false
+                ? "It is not in the queue of a member that has answered." : "It is not in the queue any more."
+        }
         let waiting = entry.recipients.filter { $0.state == .waiting }.count
         let rest = "\(Wording.count(waiting, "recipient")) waiting"
         switch entry.state {

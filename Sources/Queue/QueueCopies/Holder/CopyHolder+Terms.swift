@@ -80,7 +80,9 @@ extension CopyHolder {
 
     private func situation(of owner: NodeID) -> HolderTerm.Situation {
         var situation = HolderTerm.Situation(identity: identity, isTimed: own.terms.patience != nil)
-        situation.owner = context.member(owner).map { $0.isAlive ? .alive : .silent } ?? .unknown
+        // † Behind one broken link, the owner must get the verdict. A take-over would repeat its last deliveries.
+        situation.owner =
+            context.member(owner).map { $0.isAlive || $0.isUnlinked ? .alive : .silent } ?? .unknown
         situation.sighting = watch.sighting(of: owner)
         let now = context.uptime()
         state.withLock { state in

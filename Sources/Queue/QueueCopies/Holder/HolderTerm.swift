@@ -77,7 +77,7 @@ struct HolderTerm: Sendable, Equatable {
     /// What a take-over makes of one copy: a queued message, a held one, or a dropped one.
     enum Standing: Sendable { case current, doubtful, finished }
 
-    /// An owner that still answers the probes is only slow, and gets this much more time.
+    /// An owner that still answers the probes of some member gets this much more time.
     static let slowOwnerGrace = Duration.seconds(30)
     /// After an eviction, the holder waits this long for the other members. Then it takes the copies over as held mail.
     static let verdictPatience = Duration.seconds(30)

@@ -1,0 +1,38 @@
+import AdminProtocol
+import ClusterInterface
+import MailValues
+
+/// Whether the other voters keep a majority if this node stops.
+struct RemainingVoters {
+    var others: [MemberIdentity]
+    /// A voter whose store cannot write has no vote.
+    var sick: Set<NodeID> = []
+    /// Whom each voter reaches, by its name. For one that has not said it, this node's view counts.
+    var reach: [String: Set<NodeID>] = [:]
+
+    /// Nil if they do. Two members have no majority to lose.
+    var finding: Checkup.Finding? {
+        let living = Set(others.filter(\.isAlive).map(\.id))
+        let able = Set(others.map(\.id)).subtracting(sick)
+        let groups = others.filter { $0.isAlive && able.contains($0.id) }.map {
+            reach[$0.name, default: living].intersection(able).count
+        }
+        guard others.count > 1, 2 * (groups.max() ?? 0) <= others.count + 1 else { return nil }
+        return .init(
+            .critical,
+            "without this node the cluster has no majority, which take-overs and changes of customers need",
+            advice: advice)
+    }
+
+    private var advice: String {
+        func names(_ isMeant: (MemberIdentity) -> Bool) -> String? {
+            let names = others.filter(isMeant).map(\.name).sorted()
+            return names.isEmpty ? nil : names.joined(separator: ", ")
+        }
+        return names { !$0.isAlive && !$0.isUnlinked }.map { "first start, replace or evict \($0)" }
+            ?? names { sick.contains($0.id) }.map {
+                "first repair the store of \($0); see `chappe status` there"
+            }
+            ?? "first repair the broken link; `chappe status` on each member names it"
+    }
+}

@@ -1,0 +1,47 @@
+import AdminProtocol
+import ClusterInterface
+import MailValues
+import Testing
+
+@testable import ClusterNode
+
+/// This node is n1 of three.
+@Suite("Whether a stop leaves a majority")
+struct RemainingVotersTests {
+    private static let n2 = NodeID(octets: [UInt8](repeating: 2, count: 32))!
+    private static let n3 = NodeID(octets: [UInt8](repeating: 3, count: 32))!
+    private let healthy = RemainingVoters(others: [
+        MemberIdentity(id: n2, name: "n2", isAlive: true), MemberIdentity(id: n3, name: "n3", isAlive: true),
+    ])
+
+    @Test("members of an older version count as this node sees them")
+    func withoutAnswers() {
+        #expect(healthy.finding == nil)
+        var voters = healthy
+        voters.others[0].isAlive = false
+        #expect(voters.finding?.advice == "first start, replace or evict n2")
+    }
+
+    @Test("a member that only this node cannot reach counts, and is never to be evicted")
+    func ownLink() {
+        var voters = healthy
+        (voters.others[0].isAlive, voters.others[0].isUnlinked) = (false, true)
+        #expect(voters.finding?.advice?.hasPrefix("first repair the broken link") == true)
+        voters.reach["n3"] = [Self.n2, Self.n3]
+        #expect(voters.finding == nil)
+    }
+
+    @Test("two members that do not reach each other are no majority")
+    func otherLink() {
+        var voters = healthy
+        voters.reach = ["n2": [Self.n2], "n3": [Self.n3]]
+        #expect(voters.finding?.advice?.hasPrefix("first repair the broken link") == true)
+    }
+
+    @Test("a member whose store cannot write has no vote")
+    func sickStore() {
+        var voters = healthy
+        voters.sick = [Self.n3]
+        #expect(voters.finding?.advice?.hasPrefix("first repair the store of n3") == true)
+    }
+}
