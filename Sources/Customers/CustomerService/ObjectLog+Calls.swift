@@ -39,6 +39,8 @@ extension ObjectLog {
         /// The offset of the next page of a copy.
         var next: Int?
         var mayBeOld: Bool?
+        /// Its store cannot write. Only in the answer to a push.
+        var isSick: Bool?
         var unseenTerms: [LogStore.UnseenTerm]?
         var appointedSince: LogPosition.Term?
         /// Whether each of its members is alive, by id. Only in a survey.
@@ -142,6 +144,12 @@ extension ObjectLog {
             if let refusal = stored.store.deliveryRefusal, refusal != .full { throw refusal }
             return try await inTurn { [self] in (try await promise(request, to: member, &$0), []) }
         case .push:
+            // A store that is only short of space still takes these changes.
+            if case let store = stored.store, !store.isCertain || store.deliveryRefusal ?? .full != .full {
+                var answer = Answer(stored, isAccepted: false)
+                answer.isSick = true
+                return (answer, [])
+            }
             return try await inTurn { [self] store in
                 guard let claim = claim(in: request, of: member), claim.term >= store.state.promised else {
                     return (Answer(store, isAccepted: false), [])

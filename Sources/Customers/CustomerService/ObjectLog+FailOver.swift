@@ -70,7 +70,7 @@ extension ObjectLog {
     ///
     /// - Parameter proposing: From now on, a confirmation must satisfy that list too.
     func nextStandbys(proposing: Bool) -> (term: LogPosition.Term, epoch: UInt64, members: Set<NodeID>)? {
-        let living = cluster.livingOthers
+        let living = workingOthers
         let delegates = living.filter(isDelegate)
         let mayBeAlone = mayBeAlone
         return state.withLock { state in

@@ -16,8 +16,14 @@ extension ObjectLog {
         return named.isEmpty ? others : named
     }
 
+    /// The other members that can store a change.
+    var workingOthers: [NodeID] {
+        let sick = state.withLock { $0.sick }
+        return cluster.livingOthers.filter { !sick.contains($0) }
+    }
+
     /// One of two members goes on alone if that can be agreed, for which it needs a witness or an external etcd.
-    var mayBeAlone: Bool { cluster.otherMembers.count < 2 && cluster.livingOthers.isEmpty }
+    var mayBeAlone: Bool { cluster.otherMembers.count < 2 && workingOthers.isEmpty }
 
     private var confirmsAlone: Bool {
         guard let standbys = state.withLock({ $0.standbys }) else { return cluster.otherMembers.isEmpty }
@@ -26,7 +32,12 @@ extension ObjectLog {
 
     /// Why a change of this writer could not be confirmed now.
     var confirmationObstacle: AdminProblem? {
-        guard !confirmsAlone, !confirmers.contains(where: \.isAlive) else { return nil }
+        guard !confirmsAlone, Set(workingOthers).isDisjoint(with: confirmers.map(\.id)) else { return nil }
+        if let sick = confirmers.first(where: \.isAlive) {
+            return AdminProblem(
+                .unavailable, "the store of \(sick.name) cannot write, so the change would not be safe",
+                advice: "run `chappe status` on \(sick.name)")
+        }
         let down = cluster.otherMembers.filter { !$0.isAlive }.map(\.name)
         return AdminProblem(
             .unavailable, "no second delegate is running, so the change would not be safe",
@@ -121,7 +132,9 @@ extension ObjectLog {
         return state.withLock { state in
             // A member may return with a restored store. It can only be a standby again after the writer has called it.
             state.known = state.known.filter { living.contains($0.key) }
-            return state.leading == nil ? [] : living.filter { state.known[$0] != head }
+            state.sick.formIntersection(living)
+            return state.leading == nil
+                ? [] : living.filter { state.known[$0] != head || state.sick.contains($0) }
         }
     }
 
@@ -147,6 +160,7 @@ extension ObjectLog {
         guard let (answer, _) = try? await call(.push, on: member, request, entries ?? []) else {
             return false
         }
+        state.withLock { if answer.isSick == true { $0.sick.insert(member) } else { $0.sick.remove(member) } }
         guard answer.isAccepted else {
             if isAppointed, answer.promised > term, isDelegate(member) { end(term) }
             return false

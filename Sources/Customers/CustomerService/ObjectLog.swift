@@ -31,6 +31,8 @@ package final class ObjectLog: Sendable {
         var confirmed: UInt64 = 0
         /// The last position that each member has reported to the writer.
         var known: [NodeID: LogPosition] = [:]
+        /// The members that have told the writer that their store cannot write.
+        var sick: Set<NodeID> = []
         /// A member that has changes for this one, and cannot send them itself.
         var source: NodeID?
         /// The objects that a member is copying, as they were when it began.

@@ -45,6 +45,9 @@ extension RocksQueue {
     /// From now on `log` gets one line when a write fails, and one when the store is open again.
     package func logFailures(to log: @escaping @Sendable (String) -> Void) { health.logFailures(to: log) }
 
+    /// `body` runs on the writer's thread when the store is open again after a failure, before it takes mail.
+    package func beforeRecovery(_ body: @escaping @Sendable () -> Void) { health.beforeRecovery(body) }
+
     /// Where RocksDB builds a backup before it renames it to `directory`. It first deletes what is there.
     package static func stagingDirectory(ofBackup directory: String) -> String {
         String(directory.dropLast(directory.reversed().prefix { $0 == "/" }.count)) + ".tmp"

@@ -11,6 +11,7 @@ final class StoreHealth: Sendable {
         var busySince: ContinuousClock.Instant?
         var findings: Set<StoreFinding> = []
         var log: @Sendable (String) -> Void = { _ in }
+        var beforeRecovery: @Sendable () -> Void = {}
     }
 
     /// Findings that are told one by one; the rest is counted.
@@ -35,6 +36,10 @@ final class StoreHealth: Sendable {
     }
 
     func logFailures(to log: @escaping @Sendable (String) -> Void) { state.withLock { $0.log = log } }
+
+    func beforeRecovery(_ body: @escaping @Sendable () -> Void) {
+        state.withLock { $0.beforeRecovery = body }
+    }
 
     private func log(_ line: String) { state.withLock { $0.log }(line) }
 
@@ -82,6 +87,7 @@ final class StoreHealth: Sendable {
     }
 
     func recover() {
+        state.withLock { $0.beforeRecovery }()
         state.withLock { state in
             state.refusal = nil
             state.statistics.sickness = nil

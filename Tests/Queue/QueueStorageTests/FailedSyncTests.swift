@@ -48,6 +48,16 @@ import Testing
         #expect(logged.first?.hasPrefix("error: the store cannot write: No space left") == true)
         #expect(logged.last == "the store is open again")
     }
+
+    @Test("the node hears of a recovery while the store still refuses mail")
+    func beforeRecovery() {
+        let health = StoreHealth()
+        let refusals = Mutex<[Bool]>([])
+        health.beforeRecovery { [unowned health] in refusals.withLock { $0.append(health.refusal != nil) } }
+        health.fallSick(.full, detail: "No space left")
+        health.recover()
+        #expect(refusals.withLock { $0 } == [true] && health.isWell)
+    }
 }
 
 @Suite struct LogWatchTests {

@@ -4,6 +4,7 @@ import contextlib
 import http.client
 import json
 import os
+import resource
 import shutil
 import signal
 import socket
@@ -198,6 +199,10 @@ class Node:
     def slow_disk(self, seconds):
         """Each sync of chapped takes this long."""
         self.set_fault(1, seconds * 1000)
+
+    def refuse_writes(self, refuses=True):
+        """No file of the node can grow, as on a disk that another program fills."""
+        resource.prlimit(self.process.pid, resource.RLIMIT_FSIZE, (0 if refuses else resource.RLIM_INFINITY, resource.RLIM_INFINITY))
 
     def refuse_threads(self, is_refusing):
         self.set_fault(2, is_refusing)

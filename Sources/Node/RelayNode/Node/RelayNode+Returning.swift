@@ -5,6 +5,7 @@ import ClusterSharing
 import Delivery
 import MailValues
 import QueueCopies
+import QueueStorage
 import Services
 import Timers
 
@@ -16,6 +17,7 @@ extension RelayNode {
     func addReturningService() {
         returning.steps.set { [weak self] in self?.catchUpSteps ?? [] }
         returning.postponeDelivery.set { [weak dispatcher] in dispatcher?.postponeAttempts(until: $0) }
+        store.beforeRecovery { [weak self] in self?.returnFromStoreFailure() }
         let alone = NodeStatus.Problem(
             .degraded,
             "has reached no member since its return: mail from before waits up to "
@@ -33,6 +35,13 @@ extension RelayNode {
             return [returning.delaysEarlierMail ? alone : behind]
         }
         services.add(job, stops: .first)
+    }
+
+    /// A store that could not write has missed changes, such as the suspension of a tenant.
+    func returnFromStoreFailure() {
+        guard !cluster.sharing.otherMembers.isEmpty else { return }
+        barUntilCaughtUp()
+        returning.begin()
     }
 
     private var catchUpSteps: [NodeCatchUp.Step] {

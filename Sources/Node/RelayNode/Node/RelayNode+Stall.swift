@@ -13,7 +13,9 @@ extension RelayNode {
         await repeating(every: Self.stallCheckInterval) {
             let stall = store.stall
             let isStalled = stall != nil
-            guard copies.store.isStalled.exchange(isStalled, ordering: .relaxed) != isStalled else { return }
+            guard copies.store.isStalled.load(ordering: .relaxed) != isStalled else { return }
+            if !isStalled { returnFromStoreFailure() }
+            copies.store.isStalled.store(isStalled, ordering: .releasing)
             copies.changes.request()
             customers.service.log.changed()
             NodeLog.say(

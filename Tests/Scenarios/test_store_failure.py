@@ -1,0 +1,62 @@
+"""A member runs, but its store cannot write."""
+
+import itertools
+
+import pytest
+from harness import HOST, wait_for
+from test_copies import await_deferral
+from test_customers import ACME, ANNA, load
+from test_writer import put, tenants, writer
+
+
+def break_store(node, other):
+    """The store fails at its next write."""
+    node.refuse_writes()
+    numbers = itertools.count()
+
+    def has_failed():
+        other.run("tenant", "add", f"t{next(numbers)}")
+        return any("store cannot write" in each["what"] for each in node.get("status")["problems"])
+
+    wait_for(has_failed, "the failure of the store")
+
+
+def test_a_store_that_works_again_sends_nothing_of_a_tenant_that_was_suspended_meanwhile(world):
+    nodes = world.cluster(3)
+    world.await_etcd(nodes)
+    load(nodes[0], ACME)
+    first = writer(nodes)
+    sick = next(node for node in nodes if node is not first)
+    world.remote.defer()
+    queued = sick.send_until_final("sam@remote.example", ANNA, source=HOST)
+    await_deferral(sick, queued)
+    break_store(sick, first)
+    put(first, "acme", suspended=True)
+    wait_for(lambda: f"repair the store of {sick.name}" in first.run("can-stop").stdout, "the objection of can-stop")
+    world.remote.resume()
+    # The change then needs a second to arrive.
+    sick.slow_disk(1)
+    sick.refuse_writes(False)
+
+    def answer():
+        sent = sick.send("sam@remote.example", ANNA, source=HOST)
+        return sent.code != 451 and sent
+
+    assert wait_for(answer, "a final answer").code == 550
+    assert not world.remote.arrivals(queued)
+
+
+@pytest.mark.parametrize("is_writer", [True, False], ids=["writer", "standby"])
+def test_one_of_two_members_with_a_witness_changes_customers_beside_a_failed_store(world, is_writer):
+    nodes = world.cluster(2)
+    world.await_etcd([*nodes, world.witness(nodes[0])])
+    load(nodes[0], ACME)
+    first = writer(nodes)
+    sick, well = sorted(nodes, key=lambda node: (node is first) != is_writer)
+    break_store(sick, well)
+    put(well, "alone")
+    sick.refuse_writes(False)
+    wait_for(lambda: "alone" in tenants(sick), "the change on the repaired member")
+    put(sick, "together")
+    writer(nodes)
+    assert {"alone", "together"} <= tenants(well)
