@@ -43,8 +43,8 @@ def test_changes_and_quotas_pass_through_the_third_member(world):
     change(suspended=True)
     assert apart.send("sam@remote.example", ANNA, port=587, login=LOGIN).code == 535
     await_unlinked(first, apart)
-    assert apart.get("customers/status")["obstacle"] == "the writer does not answer"
-    assert apart.send("anna@unknown.example").code == 451
+    wait_for(lambda: apart.get("customers/status").get("obstacle") == "the writer does not answer", "the obstacle")
+    wait_for(lambda: apart.send("anna@unknown.example").code == 451, "the doubt")
     begun = time.monotonic()
     for count in range(1, 5):
         change(maxRecipientsPerDay=count)

@@ -47,7 +47,8 @@ def close_a_log(path):
         store.checked("flush_wal", database, 1)
 
 
-def test_a_crashed_worker_ends_the_run(tmp_path):
+def test_a_crashed_worker_ends_the_run(tmp_path, monkeypatch):
+    monkeypatch.delenv("PYTEST_ADDOPTS", raising=False)
     (tmp_path / "test_crash.py").write_text("import os\ndef test_crash(): os._exit(1)\n")
     words = [Path(__file__).with_name("run"), tmp_path, "-n", "1", "-p", "no:cacheprovider"]
     run = subprocess.run(words, capture_output=True, text=True, timeout=PATIENCE, check=False)

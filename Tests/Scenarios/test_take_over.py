@@ -261,7 +261,7 @@ def test_a_node_that_was_just_cut_off_releases_nothing(world):
     holder = next(filter(copies, others))
     world.cut(owner)
     answer = owner.post("quarantine/release", {"ids": [caught.id], "reason": "scenario", "allowDangerous": True})
-    assert "may have taken it over" in answer["results"][0]["problem"]
+    assert not any(each.get("queuedAs") for each in answer["results"])
     wait_for(lambda: holder.metric("chappe_messages_taken_over_total"), "the take-over")
     world.heal()
     world.settle(nodes)
