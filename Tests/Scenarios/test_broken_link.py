@@ -54,6 +54,15 @@ def test_changes_and_quotas_pass_through_the_third_member(world):
     assert time.monotonic() - begun < 100
 
 
+def test_explain_does_not_deny_mail_that_waits_behind_the_link(world):
+    owner, apart, _ = world.cluster(3)
+    world.mailboxes.defer()
+    sent = owner.send()
+    world.sever(owner, apart)
+    await_unlinked(owner, apart)
+    wait_for(lambda: "a member that has answered" in apart.run("explain", sent.id).stdout, "the copied history")
+
+
 def test_can_stop_objects_only_on_the_member_that_reaches_both(world):
     one, other, middle = nodes = world.cluster(3)
     world.await_etcd(nodes)
