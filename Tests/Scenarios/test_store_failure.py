@@ -40,6 +40,7 @@ def test_a_store_that_works_again_sends_nothing_of_a_tenant_that_was_suspended_m
 
     def answer():
         sent = sick.send("sam@remote.example", ANNA, source=HOST)
+        sick.retry()
         return sent.code != 451 and sent
 
     assert wait_for(answer, "a final answer").code == 550

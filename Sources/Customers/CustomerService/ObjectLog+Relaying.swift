@@ -19,7 +19,7 @@ extension ObjectLog {
     func relay(to member: NodeID, after position: LogPosition) async -> LogPosition? {
         let known = state.withLock { $0.known }
         let start = max(position, known[member] ?? position)
-        // By chance, because the link of that delegate may be broken too.
+        // Chosen at random, because one delegate's link to the member may be broken too.
         guard let delegate = known.filter({ $0.value > start && isDelegate($0.key) }).keys.randomElement()
         else { return nil }
         return try? await call(.relay, on: delegate, Request(member: member.hex), timeout: Self.relayTimeout)
