@@ -1,12 +1,13 @@
 """Whether the copies of a dead node are delivered or held."""
 
 import signal
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import spaces
 from attachments import PROGRAM
 from generated.promises import copies_at
-from harness import wait_for
+from harness import PATIENCE, wait_for
 from harness.page import SETTINGS, SITE, Page
 from test_copies import await_copies, await_deferral, copies, expect_once, queue_copied, status_shows
 from test_customers import ACME, ANNA, LOGIN, load
@@ -253,6 +254,27 @@ def test_the_page_warns_if_a_holder_lacks_a_change(world):
         assert "a failure can still undo it" in page.text()
 
 
+def test_changes_at_the_same_time_wait_together_for_a_slow_holder(world):
+    owner, holder = world.cluster(2)
+    sent = queue_copied(world, owner, [holder], 8)
+    holder.slow_disk(2.5)
+    with ThreadPoolExecutor(len(sent)) as pool:
+        answers = list(pool.map(lambda each: owner.post(f"messages/{each.id}/hold", {"reason": "scenario"}), sent))
+    holder.slow_disk(0)
+    assert [(each["changed"], each.get("holdersBehind")) for each in answers] == [(1, None)] * len(sent)
+
+
+def test_the_page_warns_of_a_holder_whose_disk_hangs(world):
+    owner, holder = world.cluster(2)
+    [sent] = queue_copied(world, owner, [holder], 1)
+    holder.slow_disk(10 * PATIENCE)
+    try:
+        answer = owner.post(f"messages/{sent.id}/hold", {"reason": "scenario"})
+    finally:
+        holder.slow_disk(0)
+    assert (answer["changed"], answer["holdersBehind"]) == (1, [holder.name])
+
+
 def test_a_node_that_was_just_cut_off_releases_nothing(world):
     owner, *others = nodes = world.cluster(3)
     world.await_etcd(nodes)
@@ -321,7 +343,7 @@ def test_a_node_that_was_frozen_releases_no_mail_that_was_taken_over(world):
     holder = next(filter(copies, others))
     owner.freeze()
     wait_for(lambda: status_shows(holder, "has taken over the mail"), "the take-over")
-    world.sever(owner, holder)
+    world.cut(owner)
     owner.thaw()
     # The command lists the quarantine first, and so gives the node time. The page and a digest's link do not.
     answer = owner.post("quarantine/release", {"ids": [caught.id], "reason": "scenario", "allowDangerous": True})

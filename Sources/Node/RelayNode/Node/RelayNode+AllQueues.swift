@@ -69,25 +69,35 @@ extension RelayNode {
         }
     }
 
-    /// A bounce that another member asks for keeps each message as dropped mail.
     private func bounce(_ filter: QueueFilter, _ author: DropAuthor) async throws -> QueueChangeAnswer {
-        var answer = QueueChangeAnswer(action: .bounce, dryRun: false, matched: 0, changed: 0, ids: [])
         let begun = WallClock.now()
-        let losses = copies.losses
-        await copies.awaitPromises(for: filter.wholeIDs)
-        var (cursor, bounced) = (String?.none, [QueueID]())
-        repeat {
-            let page = try await queuePage(filter, limit: Self.bouncedAtOnce, cursor: cursor)
-            // The reports of these bounces may match too.
-            let ids = page.entries.filter { $0.acceptedAt.timestamp < begun }.compactMap { QueueID($0.id) }
-            answer.matched += ids.count
-            for id in ids where try await dropped.bounce(id, author) { bounced.append(id) }
-            cursor = ids.isEmpty ? nil : page.next
-        } while cursor != nil
-        answer.changed = bounced.count
-        if !bounced.isEmpty || copies.losses != losses {
-            answer.holdersBehind = try await tellHolders(of: bounced, since: losses)
+        var (matched, bounced) = (0, [QueueID]())
+        let behind = try await involvingHolders(of: filter.wholeIDs) { () throws(AdminProblem) in
+            var cursor: String?
+            repeat {
+                let page = try await queuePage(filter, limit: Self.bouncedAtOnce, cursor: cursor)
+                // The reports of these bounces may match too.
+                let ids = page.entries.filter { $0.acceptedAt.timestamp < begun }.compactMap {
+                    QueueID($0.id)
+                }
+                matched += ids.count
+                bounced += try await bounce(ids, author)
+                cursor = ids.isEmpty ? nil : page.next
+            } while cursor != nil
+            return bounced
         }
+        var answer = QueueChangeAnswer(
+            action: .bounce, dryRun: false, matched: matched, changed: bounced.count, ids: [])
+        answer.holdersBehind = behind
         return answer
+    }
+
+    /// A bounce that another member asks for keeps each message as dropped mail. Returns those that it has bounced.
+    func bounce(_ ids: [QueueID], _ author: DropAuthor) async throws(AdminProblem) -> [QueueID] {
+        var bounced: [QueueID] = []
+        do {
+            for id in ids where try await dropped.bounce(id, author) { bounced.append(id) }
+        } catch { throw AdminProblem(.unavailable, "\(error)", advice: "see `chappe status`") }
+        return bounced
     }
 }

@@ -85,28 +85,42 @@ extension RelayNode {
         let fits: @Sendable (QueueItem) -> Bool = { request.filter.matches(QueueEntry($0), now: now) }
         let refusals =
             action == .release && !request.dryRun ? try await scanBeforeRelease(selection, where: fits) : [:]
-        let concernsHolders = !request.dryRun && action != .retry
-        let losses = copies.losses
-        if concernsHolders { await copies.awaitPromises(for: request.filter.wholeIDs) }
-        let report = try await carryOut(order, on: selection) { refusals[$0.envelope.id] == nil && fits($0) }
-        if !request.dryRun { metrics.operatorActions.increment() }
+        var report = OperationReport()
+        func apply() async throws(AdminProblem) -> [QueueID] {
+            report = try await carryOut(order, on: selection) { refusals[$0.envelope.id] == nil && fits($0) }
+            if !request.dryRun { metrics.operatorActions.increment() }
+            return report.ids
+        }
+        var behind: [String]?
+        if request.dryRun || action == .retry {
+            _ = try await apply()
+        } else {
+            behind = try await involvingHolders(of: request.filter.wholeIDs, apply)
+        }
         guard refusals.isEmpty else { throw Self.problem(unreleased: refusals, released: report.changed) }
         var answer = QueueChangeAnswer(
             action: action, dryRun: request.dryRun, matched: report.matched, changed: report.changed,
             inapplicable: report.inapplicable, stillHeld: report.stillHeld > 0 ? report.stillHeld : nil,
             offered: report.offered > 0 ? report.offered : nil, ids: report.ids.map(\.description))
-        if concernsHolders, report.changed > 0 || copies.losses != losses {
-            answer.holdersBehind = try await tellHolders(of: report.ids, since: losses)
-        }
+        answer.holdersBehind = behind
         return answer
     }
 
-    /// Returns the names of the holders that lack the change, if any. Throws if one may have taken the mail over.
+    /// Asks the holders before a change, and tells them afterwards. Throws if one may have taken the mail over.
     ///
-    /// - Parameter losses: `CopyService.losses` from before the change.
-    func tellHolders(of ids: [QueueID], since losses: [NodeID: Int]) async throws(AdminProblem) -> [String]? {
+    /// - Parameters:
+    ///   - ids: Nil if the change can affect any message.
+    ///   - change: Returns the messages that it has changed.
+    /// - Returns: The names of the holders that lack the change, if any.
+    func involvingHolders(
+        of ids: [QueueID]?, _ change: () async throws(AdminProblem) -> [QueueID]
+    ) async throws(AdminProblem) -> [String]? {
+        let losses = copies.losses
+        await copies.awaitPromises(for: ids)
+        let changed = try await change()
+        guard !changed.isEmpty || copies.losses != losses else { return nil }
         let behind = await copies.flush()
-        let owners = copies.possibleNewOwners(of: ids, since: losses).joined(separator: ", ")
+        let owners = copies.possibleNewOwners(of: changed, since: losses).joined(separator: ", ")
         guard owners.isEmpty else {
             throw AdminProblem(
                 .unavailable,

@@ -42,6 +42,28 @@ extension RelayNode {
         var tenant: String?
         /// See `Caller.Tenant.since`.
         var since: Moment?
+        /// The calling member can read `ChangeResult.holdersBehind`.
+        var readsHolders: Bool?
+    }
+
+    /// A member's answer to a change. Release 0.3.0 knows only a flag, so a warning is sent as a list in its place.
+    struct ChangeResult: Codable, Sendable, Equatable {
+        var isChanged: Bool
+        var holdersBehind: [String]?
+
+        init(isChanged: Bool, holdersBehind: [String]? = nil) {
+            (self.isChanged, self.holdersBehind) = (isChanged, holdersBehind)
+        }
+
+        init(from decoder: any Decoder) throws {
+            holdersBehind = try? [String](from: decoder)
+            isChanged = try holdersBehind != nil || Bool(from: decoder)
+        }
+
+        func encode(to encoder: any Encoder) throws {
+            guard isChanged, let holdersBehind else { return try isChanged.encode(to: encoder) }
+            try holdersBehind.encode(to: encoder)
+        }
     }
 
     struct QueueRequest: Codable, Sendable {
@@ -80,8 +102,6 @@ extension RelayNode {
 
     private static let (queueCall, queueRowsMost) = ("views/queued", 50)
     private static let (changeCall, destinationsCall) = ("views/change", "views/destinations")
-    /// The answer to a change has no room for these names, because 0.3.0 reads it as a flag.
-    private static let holdersBehindCall = "views/holders-behind"
 
     func views(_ context: ServiceContext) -> ClusterViews {
         let (store, dispatcher, metrics, filter) = (store, dispatcher, metrics, filter)
@@ -158,25 +178,14 @@ extension RelayNode {
             let change = MessageChange(
                 id: id.description, action: action, reason: try Reason.checked(body.reason),
                 by: request.caller.login ?? request.caller.recordName, tenant: request.caller.tenant?.name,
-                since: request.caller.tenant?.since)
+                since: request.caller.tenant?.since, readsHolders: true)
             let all = await cluster.sharing.askAll(
-                Self.changeCall, change, for: Bool.self, timeout: .seconds(20))
-            let changers = all.answers.filter(\.answer).map(\.member)
+                Self.changeCall, change, for: ChangeResult.self, timeout: .seconds(20))
+            let behind = all.answers.flatMap { $0.answer.holdersBehind ?? [] }
             return Changed(
-                changed: changers.count, unanswered: all.unanswered,
-                holdersBehind: action == .retry ? nil : await holdersBehind(changers))
+                changed: all.answers.count(where: \.answer.isChanged), unanswered: all.unanswered,
+                holdersBehind: behind.isEmpty ? nil : behind)
         }
-    }
-
-    /// The holders that lack changes of these members. Nil if there is none.
-    private func holdersBehind(_ names: [String]) async -> [String]? {
-        var behind: [String] = []
-        for member in cluster.sharing.members where names.contains(member.name) {
-            behind +=
-                (try? await cluster.sharing.ask(member, Self.holdersBehindCall, true, timeout: .seconds(2)))
-                ?? []
-        }
-        return behind.isEmpty ? nil : behind
     }
 
     func answerViewCalls() {
@@ -205,32 +214,38 @@ extension RelayNode {
                 overview.rows.sorted { ($0.rules.count, $0.ready) > ($1.rules.count, $1.ready) }.prefix(200))
             return overview
         }
-        cluster.sharing.answer(Self.holdersBehindCall, to: Bool.self) { [copies] _ in await copies.flush() }
         cluster.sharing.answerCaller(Self.changeCall, to: MessageChange.self) {
-            [weak self] change, member -> Bool in
-            guard let self, let action = change.action, let id = change.id.flatMap({ QueueID($0) }) else {
-                return false
-            }
-            let tenant = change.tenant.map { Caller.Tenant(name: $0, since: change.since ?? Moment(id.time)) }
-            if let tenant {
-                let item = try await reading { () throws(StoreError) in try self.dispatcher.item(id) }
-                guard item?.mayBeChanged(by: tenant) == true else { return false }
-            }
-            let caller = Caller(login: change.by ?? "", tenant: tenant)
-            let other = member.id == cluster.sharing.ownMember.id ? nil : member.name
-            if action == .bounce, let other {
-                let author = DropAuthor(by: caller.recordName, reason: change.reason, member: other)
-                await copies.awaitPromises(for: [id])
-                let losses = copies.losses
-                guard try await dropped.bounce(id, author) else { return false }
-                _ = try await tellHolders(of: [id], since: losses)
-                return true
-            }
-            var filter = QueueFilter()
-            filter.id = id.description
-            let request = QueueChangeRequest(filter: filter, reason: change.reason)
-            return try await self.change(action, request, by: caller, member: other).changed > 0
+            [weak self] change, member -> ChangeResult in
+            var result = try await self?.apply(change, from: member) ?? ChangeResult(isChanged: false)
+            if change.readsHolders != true { result.holdersBehind = nil }
+            return result
         }
+    }
+
+    /// Returns nil if the message is unknown to the caller.
+    private func apply(_ change: MessageChange, from member: MemberIdentity) async throws -> ChangeResult? {
+        guard let action = change.action, let id = change.id.flatMap({ QueueID($0) }) else { return nil }
+        let tenant = change.tenant.map { Caller.Tenant(name: $0, since: change.since ?? Moment(id.time)) }
+        if let tenant {
+            let item = try await reading { () throws(StoreError) in try dispatcher.item(id) }
+            guard item?.mayBeChanged(by: tenant) == true else { return nil }
+        }
+        let caller = Caller(login: change.by ?? "", tenant: tenant)
+        let other = member.id == cluster.sharing.ownMember.id ? nil : member.name
+        if action == .bounce, let other {
+            let author = DropAuthor(by: caller.recordName, reason: change.reason, member: other)
+            var bounced: [QueueID] = []
+            let behind = try await involvingHolders(of: [id]) { () throws(AdminProblem) in
+                bounced = try await bounce([id], author)
+                return bounced
+            }
+            return ChangeResult(isChanged: !bounced.isEmpty, holdersBehind: behind)
+        }
+        var filter = QueueFilter()
+        filter.id = id.description
+        let request = QueueChangeRequest(filter: filter, reason: change.reason)
+        let answer = try await self.change(action, request, by: caller, member: other)
+        return ChangeResult(isChanged: answer.changed > 0, holdersBehind: answer.holdersBehind)
     }
 
     /// Serves the page until the task is cancelled. It has a server of its own, so a drain leaves it open.

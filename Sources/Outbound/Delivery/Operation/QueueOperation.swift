@@ -68,6 +68,8 @@ package struct OperationReport: Sendable, Equatable {
 
     package static let idLimit = 100
 
+    package init() {}
+
     mutating func count(_ id: QueueID) {
         changed += 1
         if ids.count < Self.idLimit { ids.append(id) }
