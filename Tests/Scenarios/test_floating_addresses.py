@@ -60,6 +60,7 @@ def test_an_address_follows_the_majority_and_a_node_without_one_says_why(world):
     status = second.await_problem("no answer from mx1, mx3")
     assert "repair the cluster's network" in status
     assert "set `node`" not in status
+    assert ".invalid" not in second.run("ip", "ls").stdout
     waiting = send(second)
 
     for node in nodes:

@@ -3,7 +3,7 @@
 import itertools
 
 import pytest
-from harness import HOST, wait_for
+from harness import HOST, PATIENCE, wait_for
 from test_copies import await_deferral
 from test_customers import ACME, ANNA, load
 from test_writer import put, tenants, writer
@@ -45,6 +45,37 @@ def test_a_store_that_works_again_sends_nothing_of_a_tenant_that_was_suspended_m
 
     assert wait_for(answer, "a final answer").code == 550
     assert not world.remote.arrivals(queued)
+
+
+def test_a_node_whose_disk_has_hung_accepts_nothing_of_a_tenant_that_was_suspended_meanwhile(world):
+    nodes = world.cluster(3)
+    world.await_etcd(nodes)
+    load(nodes[0], ACME)
+    first = writer(nodes)
+    hung = next(node for node in nodes if node is not first)
+    hung.slow_disk(10 * PATIENCE)
+    try:
+        put(first, "earlier")
+        wait_for(lambda: not hung.is_ready, "the detection of the hang")
+        put(first, "acme", suspended=True)
+        # The change then arrives after the node has noticed the end of the hang.
+        hung.slow_disk(3)
+        answer = wait_for(lambda: (sent := hung.send("sam@remote.example", ANNA, source=HOST)).code != 451 and sent, "a final answer")
+    finally:
+        hung.slow_disk(0)
+    assert answer.code == 550
+
+
+def test_commands_blame_the_failed_store_and_nothing_else(world):
+    sick, well = nodes = world.cluster(2)
+    load(well, ACME)
+    world.remote.defer()
+    sent = sick.send_until_final("sam@remote.example", ANNA, source=HOST)
+    writer(nodes)
+    break_store(sick, well)
+    assert "store is not working" in sick.run("store", "backup", sick.data / "backup").stderr
+    well.kill()
+    assert "of a member that has answered" in sick.run("quarantine", "release", sent.id).stderr
 
 
 @pytest.mark.parametrize("is_writer", [True, False], ids=["writer", "standby"])

@@ -37,6 +37,9 @@ package struct SourceSettings: Sendable, Equatable {
     /// How long an address is not used for a provider that replied that it blocks it.
     package var refusalPause = Duration.seconds(1800)
 
+    /// The name of this node, once it has given up a floating address.
+    private var ownName: Domain?
+
     package init() {}
 
     package var isEmpty: Bool { addresses.isEmpty && domains.isEmpty }
@@ -61,12 +64,16 @@ package struct SourceSettings: Sendable, Equatable {
     /// Whether this node's own floating address is not here. Call it after `assignFloating`.
     func isAway(_ address: IPAddress) -> Bool { addresses[address]?.node == Self.elsewhere }
 
+    /// The node that people see beside an address. A floating address that is away shows its home.
+    func shownNode(of address: IPAddress) -> Domain? { isAway(address) ? ownName : addresses[address]?.node }
+
     /// Gives this node the floating addresses that it holds, and no other.
     package mutating func assignFloating(_ held: Set<IPAddress>, to own: Domain) {
         for (address, node) in floating {
             // The name in EHLO must stay that of the address's PTR record.
             let helloName = addresses[address]?.source.helloName ?? node.name
             addresses[address]?.source.helloName = helloName
+            if node == own, !held.contains(address) { ownName = own }
             addresses[address]?.node =
                 held.contains(address) ? own : node == own ? Self.elsewhere : node
         }

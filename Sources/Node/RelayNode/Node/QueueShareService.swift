@@ -30,7 +30,10 @@ struct QueueShareService: Service {
     }
 
     var problems: [NodeStatus.Problem] {
-        fullShares.sorted { $0.use.octets > $1.use.octets }.prefix(Self.namesShownMost).map { share, use in
+        // A full disk leaves no room for any share, and no tenant is to blame for that.
+        guard store.intakeRefusal == nil else { return [] }
+        return fullShares.sorted { $0.use.octets > $1.use.octets }.prefix(Self.namesShownMost).map {
+            share, use in
             let remedy =
                 use.octets >= store.roomOctets
                 ? "add disk space or purge its dropped mail" : "raise its `maxQueuedMessages`"

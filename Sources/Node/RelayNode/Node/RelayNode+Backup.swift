@@ -15,6 +15,10 @@ extension RelayNode {
         let problems: [String]
         do {
             problems = try writeBackup(to: "/" + directory.split(separator: "/").joined(separator: "/"))
+        } catch  where !store.isCertain {
+            throw AdminProblem(
+                .refused, "the backup failed, because this node's store is not working",
+                advice: "see `chappe status`, and repeat the backup after the repair")
         } catch {
             throw Self.backupProblem(error, directory: directory, dataDirectory: dataDirectory)
         }

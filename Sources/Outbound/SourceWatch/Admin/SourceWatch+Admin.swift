@@ -125,7 +125,7 @@ extension SourceKnowledge {
         let missingOn = sent(from: address).filter(\.sent.isMissing).compactMap { names[$0.origin] }
         let isMissing = !missingOn.isEmpty && (configured?.node != nil || missingOn.count == names.count)
         return SourceRow(
-            address: address.description, node: configured?.node?.name,
+            address: address.description, node: settings.shownNode(of: address)?.name,
             helloName: configured?.source.helloName,
             via: configured?.source.proxy?.description, local: configured?.source.local?.description,
             pools: settings.pools.compactMapValues { $0.weights[address] },

@@ -52,9 +52,10 @@ struct QuarantineSelection: ParsableArguments {
                 throw Complaint("several ids begin with \(id): give more of the id", .refused)
             }
             if let id, found.entries.isEmpty {
+                let place = found.unanswered.isEmpty ? "" : " of a member that has answered"
                 screen.warn(
                     Table.harmless(
-                        "chappe: \(id) was not found in the quarantine; see `chappe explain \(id)`"))
+                        "chappe: \(id) was not found in the quarantine\(place); see `chappe explain \(id)`"))
                 isComplete = false
             }
             all.append(found)

@@ -131,13 +131,15 @@ struct DroppedCommand: ParsableCommand {
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
             let outcome = try change.perform(Routes.recoverDropped, "recovered", client, on: screen)
-            guard outcome != .partial, change.selection.ids.isEmpty else { return outcome }
+            guard outcome != .partial else { return outcome }
             let rest = try? client.send(
                 DroppedRequest(change.selection.value(for: client)), to: Routes.dropped)
             if rest?.entries.isEmpty == false {
-                screen.warn(
-                    "chappe: some of the selected mail stays dropped, because it was erased or taken over; "
-                        + "`chappe dropped ls` shows the ids that recover it")
+                let cause =
+                    change.selection.ids.isEmpty
+                    ? "it was erased or taken over; `chappe dropped ls` shows the ids that recover it"
+                    : "the member with its copy may have taken it over; see `chappe status`, and try again"
+                screen.warn("chappe: some of the selected mail stays dropped, because \(cause)")
             }
             return outcome
         }
