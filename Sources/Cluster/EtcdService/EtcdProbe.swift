@@ -22,7 +22,7 @@ struct EtcdProbe {
     mutating func run(
         _ calls: EtcdAPI, ownURL: String?, voters: [String: EtcdCard], now: Timestamp, isStopping: () -> Bool
     ) {
-        let isCalm = !hasFault && voters.values.allSatisfy(\.isWorkingVoter)
+        let isCalm = ownURL != nil && !hasFault && voters.values.allSatisfy(\.isWorkingVoter)
         if let endedAt, now - endedAt < (isCalm ? Self.intervalCalm : Self.interval) { return }
         let begun = ContinuousClock.now
         let failed = voters.compactMapValues { card -> UInt16? in

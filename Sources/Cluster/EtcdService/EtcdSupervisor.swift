@@ -202,7 +202,9 @@ struct EtcdSupervisor {
         if answer.url == own, let process, now - process.startedAt >= EtcdFailures.soundAfter {
             failures = EtcdFailures()
         }
-        silentSince = answer.ownFailure != nil && answer.url != nil ? silentSince ?? now : nil
+        // † Behind a broken link to the leader, a sound etcd is silent too. Restarts would end with the loss of its data.
+        let isAtFault = answer.ownFailure != nil && answer.url != nil && !probe.hasFault
+        silentSince = isAtFault ? silentSince ?? now : nil
         service.note(isServed: answer.url != nil && probe.alarm == nil)
         return answer
     }
