@@ -242,7 +242,9 @@ let inputOutput: [Target] = [
             "SmallFiles", "StoreFiles", protobuf,
         ]),
     // Encrypted links between members
-    library(5, "GossipTransport", on: ["CZeroMQ", "MailValues", "Membership", "Threads", "Sockets"]),
+    library(
+        5, "GossipTransport",
+        on: ["CZeroMQ", "Cryptography", "MailValues", "Membership", "Threads", "Sockets"]),
     // Who has a dead node's queue, the customers or an address now: etcd, or a vote of the members
     library(
         5, "Agreement",

@@ -1,15 +1,30 @@
-"""The link between two members is broken, and both still reach the third."""
+"""The link between two members is broken, and both still reach a third one."""
 
 import time
 
+import pytest
+import spaces
 from harness import HOST, wait_for
-from test_copies import expect_once, queue_copied
+from test_copies import await_copies, expect_once, queue_copied
 from test_customers import ACME, ANNA, LOGIN, load
 from test_writer import put, writer
 
 
-def await_unlinked(one, other):
-    wait_for(lambda: all("not connected" in node.run("members").stdout for node in (one, other)), "the end of the link")
+def await_detour(one, other):
+    wait_for(lambda: one.events(action="detour", node=other.name) and other.events(action="detour", node=one.name), "the detours")
+
+
+def break_link(world, one, other):
+    """Returns when both ends report the broken link and its detour."""
+    world.sever(one, other)
+    wait_for(lambda: all("take a detour through" in node.run("status").stdout for node in (one, other)), "the detours")
+
+
+def with_witness(world, settings=""):
+    nodes = world.cluster(2, settings)
+    witness = world.witness(nodes[0])
+    world.await_etcd([*nodes, witness])
+    return nodes, witness
 
 
 def test_the_holder_of_a_living_owner_repeats_no_delivery(world):
@@ -21,52 +36,112 @@ def test_the_holder_of_a_living_owner_repeats_no_delivery(world):
     world.sever(owner, holder)
     world.mailboxes.resume()
     owner.retry()
-    wait_for(lambda: owner.events(action="copies-void") or holder.metric("chappe_messages_taken_over_total"), "the verdict")
-    assert not holder.metric("chappe_messages_taken_over_total")
+    wait_for(lambda: not world.mailboxes.missing(sent), "the deliveries")
     owner.slow_disk(0)
-    world.heal()
     expect_once(world, sent, nodes)
+    await_copies(owner, [holder, third], 0)
+    assert not holder.metric("chappe_messages_taken_over_total")
 
 
-def test_changes_and_quotas_pass_through_the_third_member(world):
-    nodes = world.cluster(3)
-    world.await_etcd(nodes)
+def test_changes_and_quotas_pass_through_a_witness(world):
+    nodes, _ = with_witness(world)
     load(nodes[0], ACME)
     first = writer(nodes)
     apart = next(node for node in nodes if node is not first)
-    world.sever(first, apart)
+    break_link(world, first, apart)
 
-    def change(**fields):
-        put(first, "acme", **fields)
-        wait_for(lambda: fields.items() <= apart.get("tenants/acme").items(), "the change")
+    def change(on, **fields):
+        put(on, "acme", **fields)
+        wait_for(lambda: all(fields.items() <= node.get("tenants/acme").items() for node in nodes), "the change")
 
-    change(suspended=True)
+    change(first, suspended=True)
     assert apart.send("sam@remote.example", ANNA, port=587, login=LOGIN).code == 535
-    await_unlinked(first, apart)
-    wait_for(lambda: apart.get("customers/status").get("obstacle") == "the writer does not answer", "the obstacle")
-    wait_for(lambda: apart.send("anna@unknown.example").code == 451, "the doubt")
+    assert apart.send("anna@unknown.example").code // 100 == 5
     begun = time.monotonic()
     for count in range(1, 5):
-        change(maxRecipientsPerDay=count)
+        change(apart, maxRecipientsPerDay=count)
         assert first.send_until_final("sam@remote.example", ANNA, source=HOST).accepted
         wait_for(lambda count=count: apart.get("tenants/acme/quotas")["recipientsToday"]["used"] == count, "the usage")
     # The usual comparisons would need a minute for each round.
     assert time.monotonic() - begun < 100
 
 
-def test_explain_does_not_deny_mail_that_waits_behind_the_link(world):
-    owner, apart, _ = world.cluster(3)
+def test_copies_and_their_changes_pass_through_a_witness(world):
+    (owner, holder), witness = with_witness(world, "copies: require")
+    break_link(world, owner, holder)
+    deleted, *sent = queue_copied(world, owner, [holder])
+    assert not owner.run("queue", "delete", deleted.id, "--yes", "--reason", "scenario").stderr
+    owner.kill()
+    wait_for(lambda: holder.metric("chappe_messages_taken_over_total"), "the take-over")
+    expect_once(world, sent, [holder])
+    assert not world.mailboxes.arrivals(deleted)
+    assert not witness.metric("chappe_messages_taken_over_total")
+
+
+def test_commands_hear_from_the_member_behind_the_link(world):
+    one, other, _ = nodes = world.cluster(3)
+    world.await_etcd(nodes)
+    world.sever(one, other)
+    wait_for(lambda: one.events(action="detour", node=other.name), "the detour")
+    one.must("quarantine", "ls")
+    assert "waiting" not in one.must("host", "block", "198.51.100.77", "--reason", "scenario")
+
+
+def test_mail_reaches_its_only_source_address(world):
+    address = f"{spaces.MAIL}.2"
+    pool = {"addresses": {address: 1}, "sender-domains": ["demo.example"]}
+    sender, home, _ = nodes = world.cluster(3, {"outbound": {"addresses": {address: {"node": "mx2.demo.example"}}, "pools": {"out": pool}}})
+    world.await_etcd(nodes)
+    break_link(world, sender, home)
+    sent = sender.send_until_final("bob@remote.example", "anna@demo.example", source=HOST)
+    world.remote.wait(sent)
+    assert [arrival.client for arrival in world.remote.arrivals(sent)] == [address]
+
+
+def test_an_etcd_that_cannot_reach_its_leader_is_not_restarted(world):
+    nodes = world.cluster(3)
+    world.await_etcd(nodes)
+    urls = {row["name"]: row["url"] for row in nodes[0].get("coordinators")["coordinators"]}
+
+    def leads(node):
+        return "etcd_server_is_leader 1" in node.shell("curl", "-k", "--cert", node.data / "etcd/own.pem", f"{urls[node.name]}/metrics").stdout
+
+    leader = wait_for(lambda: next(filter(leads, nodes), None), "the leader")
+    apart = next(node for node in nodes if node is not leader)
+    world.sever(leader, apart)
+    # A silent etcd has 30 seconds.
+    time.sleep(45)
+    apart.await_problem("cannot connect to")
+    assert not apart.events(state="etcd-failed")
+
+
+def test_a_member_in_doubt_defers_unknown_recipients_until_the_link_returns(world):
+    nodes, witness = with_witness(world)
+    load(nodes[0], ACME)
+    first = writer(nodes)
+    apart = next(node for node in nodes if node is not first)
+    world.sever(first, apart)
+    await_detour(first, apart)
+    witness.kill()
+    wait_for(lambda: apart.send("anna@unknown.example").code == 451, "the doubt")
+    world.heal()
+    wait_for(lambda: apart.send("anna@unknown.example").code // 100 == 5, "the refusal")
+
+
+def test_explain_does_not_deny_mail_on_a_member_that_cannot_be_reached(world):
+    owner, apart = world.cluster(2)
     world.mailboxes.defer()
     sent = owner.send()
+    await_copies(owner, [apart], 1)
     world.sever(owner, apart)
-    await_unlinked(owner, apart)
     wait_for(lambda: "a member that has answered" in apart.run("explain", sent.id).stdout, "the copied history")
 
 
-def test_can_stop_objects_only_on_the_member_that_reaches_both(world):
+@pytest.mark.parametrize("command", ["can-stop", "leave"])
+def test_only_the_member_in_the_middle_must_stay(world, command):
     one, other, middle = nodes = world.cluster(3)
     world.await_etcd(nodes)
-    world.sever(one, other)
-    await_unlinked(one, other)
-    wait_for(lambda: "first repair the broken link" in middle.run("can-stop").stdout, "the objection")
-    wait_for(lambda: "has no majority" not in one.run("can-stop").stdout, "the consent")
+    break_link(world, one, other)
+    refusal = middle.run(command)
+    assert refusal.returncode and "first repair the broken link" in refusal.stdout + refusal.stderr
+    assert "has no majority" not in one.run("can-stop").stdout

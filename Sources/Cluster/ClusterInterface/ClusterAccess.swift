@@ -16,9 +16,9 @@ package enum OrderedTable: UInt8, Sendable, CaseIterable {
 package struct MemberIdentity: Sendable, Hashable {
     package var id: NodeID
     package var name: String
-    /// It runs, and this node can call it.
+    /// It runs, and this node can call it, directly or on a detour.
     package var isAlive: Bool
-    /// This node cannot call it, but no member suspects it. Only the link between the two is broken.
+    /// This node cannot call it, but no member suspects it. Their link is broken, and no detour works.
     package var isUnlinked: Bool
     /// A witness only votes and runs etcd. The operator's token decides this, for as long as it is a member.
     package var isWitness: Bool

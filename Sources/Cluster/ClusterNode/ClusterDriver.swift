@@ -196,6 +196,11 @@ package actor ClusterDriver: FactPublisher {
 
     package var incarnation: UInt64 { machine.sender.incarnation }
 
+    /// The version of this node's fact about a subject.
+    func version<F: Fact>(_ kind: F.Type, about subject: F.Subject) -> Version? {
+        machine.gossip?.replica.version(of: F.key(subject), by: machine.node)
+    }
+
     /// The members that have not confirmed this node's fact about a subject.
     package func lacking<F: Fact>(
         _ kind: F.Type, about subject: F.Subject, among nodes: Set<NodeID>

@@ -86,7 +86,8 @@ package final class SharedCluster: ClusterAccess {
         ) {
             for watcher in watchers.withLock({ $0 }) { watcher.request() }
         }
-        calls.keepCalls(to: Set((new.others + new.votingOnly).filter(\.isAlive).map(\.id) + [new.own.id]))
+        let living = Set((new.others + new.votingOnly).filter(\.isAlive).map(\.id) + [new.own.id])
+        calls.endCalls { !living.contains($0) }
         tables.setHasOlderMembers(!new.older.isEmpty)
     }
 
@@ -197,6 +198,9 @@ package final class SharedCluster: ClusterAccess {
             roster.send($0.octets, member)
         }
     }
+
+    /// Call it when the link to a member has lost frames, so that no caller waits for its timeout.
+    package func endCalls(to member: NodeID) { calls.endCalls { $0 == member } }
 
     private func loopBack(_ frame: CallFrame, as own: MemberIdentity) {
         calls.receive(frame, from: own) { self.loopBack($0, as: own) }

@@ -57,16 +57,19 @@ package final class GossipTransport: Sendable {
             statisticsOfLoop.withLock { $0[channel].dropped.tooLong += 1 }
             return false
         }
-        let header = FrameHeader(
-            start: start, stamp: UInt64(bitPattern: TransportClock.now().milliseconds))
-        return mailbox.put(
-            Mailbox.Outgoing(node: node, header: header.octets, octets: octets), on: channel)
+        let header = FrameHeader(start: start, at: TransportClock.now())
+        return mailbox.put(Mailbox.Outgoing(node: node, header: header, octets: octets), on: channel)
     }
 
     // MARK: Members
 
     /// Whom to connect to from now on; who is not in it is parted from.
     package func setPeers(_ peers: [NodeID: PeerAddress]) { mailbox.put(.setPeers(peers)) }
+
+    /// Looks for a way to each of `nodes` through one of `middles`. Their bulk frames then take that way.
+    package func setDetours(to nodes: Set<NodeID>, through middles: Set<NodeID>) {
+        mailbox.put(.setDetours(to: nodes, through: middles))
+    }
 
     /// Lets a member in that shows this key. False: the key is another's, or the member has too many.
     ///

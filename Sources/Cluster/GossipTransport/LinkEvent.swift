@@ -66,6 +66,8 @@ package enum LinkEvent: Sendable, Equatable {
     case down(NodeID, Channel)
     /// The link was closed because it was idle. The next frame reconnects it.
     case rested(NodeID, Channel)
+    /// Bulk frames can reach the member through that other one. With nil, that way has ended.
+    case detour(NodeID, through: NodeID?)
     /// The member's host refuses the connection: the process is not running.
     case refused(NodeID)
     /// The member refuses this node's key.

@@ -7,13 +7,14 @@ import Membership
 final class Mailbox: Sendable {
     struct Outgoing: Sendable {
         let node: NodeID
-        let header: [UInt8]
+        let header: FrameHeader
         let octets: [UInt8]
     }
 
     enum Command: Sendable {
         case setPeers([NodeID: PeerAddress])
         case setNotices([Notice])
+        case setDetours(to: Set<NodeID>, through: Set<NodeID>)
         case admit(LinkKey, NodeID, @Sendable (Bool) -> Void)
         case withdraw(LinkKey)
         case evict(NodeID)

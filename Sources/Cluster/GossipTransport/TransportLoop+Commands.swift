@@ -8,9 +8,12 @@ extension TransportLoop {
             notices.closeLinks()
             updateNoticeLinks()
             self.peers = peers
+            seals = DetourSeals()
             for sockets in [control, bulk] { perform(sockets.links.replace(peers, now: now()), sockets) }
         case .setNotices(let all):
             notices.replace(all)
+        case .setDetours(let nodes, let middles):
+            perform(detours.seek(nodes, through: middles, now: now()))
         case .admit(let key, let node, let done):
             done(admissions.admit(key, for: node))
         case .withdraw(let key):

@@ -21,15 +21,16 @@ extension TransportLoop {
         switch event {
         case .up(let node, .control): sendNotice(to: node)
         case .down(let node, .control), .turnedAway(let node): notices.octets(for: node) != nil
-        case .up, .down, .rested, .refused, .frame, .joinRequest, .joinPortClosed, .deaf: false
+        case .up, .down, .rested, .detour, .refused, .frame, .joinRequest, .joinPortClosed, .deaf: false
         }
     }
 
     @discardableResult
     private func sendNotice(to node: NodeID) -> Bool {
         guard let octets = notices.octets(for: node) else { return false }
-        let header = FrameHeader(start: start, stamp: UInt64(bitPattern: now().milliseconds))
-        send(Mailbox.Outgoing(node: node, header: header.octets, octets: octets), control)
+        send(
+            Mailbox.Outgoing(node: node, header: FrameHeader(start: start, at: now()), octets: octets),
+            control)
         return true
     }
 }

@@ -30,6 +30,8 @@ final class TransportLoop {
     var joinPort: JoinPort?
     var joinPortCount: UInt64 = 0
     var gauges: [GaugeKey: AgeGauge] = [:]
+    var detours: Detours
+    var seals = DetourSeals()
     private var probes: [RefusalProbe] = []
     private var pollSet = ZeroMQPollSet()
     /// When the thread last checked whether it was frozen.
@@ -51,6 +53,7 @@ final class TransportLoop {
         self.onEvent = onEvent
         pairs = [pair]
         admissions = Admissions(memberLimit: settings.memberLimit, keysPerMember: settings.keysPerMember)
+        detours = Detours(start: start, timing: settings.timing, ageLongest: settings.bulk.ageLongest)
         context = try ZeroMQContext(threads: settings.threads)
         authentication = try Authentication(in: context)
         control = try ChannelSockets(.control, settings, in: context)
@@ -123,6 +126,7 @@ final class TransportLoop {
         var times = [control.links.nextTick, bulk.links.nextTick, joinPort?.closesAt, notices.nextTick]
             .compactMap { $0 }
         times += probes.map(\.deadline)
+        if let probe = detours.nextTick { times.append(probe) }
         if let expiry = bulk.waiting.nextTick { times.append(expiry) }
         if control.links.count + bulk.links.count > 0 { times.append(now + settings.timing.freeze / 4) }
         if !control.missing.isEmpty || !bulk.missing.isEmpty { times.append(now + Self.bindInterval) }
@@ -146,6 +150,7 @@ final class TransportLoop {
             perform(sockets.links.tick(now: now), sockets)
             for event in sockets.bindMissing(now: now) { tell(event) }
         }
+        perform(detours.tick(now: now))
         tickJoinPort(now: now)
         if notices.expire(now: now) { updateNoticeLinks() }
         probes.removeAll { probe in
@@ -198,21 +203,29 @@ final class TransportLoop {
         }
     }
 
-    /// Frames that waited for a link leave when it stands, and are dropped when it is given up.
-    private func settle(_ event: LinkEvent, _ sockets: ChannelSockets) {
+    /// Sends the waiting frames when their link or a detour works, and drops them when the link is given up.
+    func settle(_ event: LinkEvent, _ sockets: ChannelSockets) {
         switch event {
-        case .up(let node, _):
+        case .up(let node, _), .detour(let node, through: .some):
             for frame in sockets.waiting.take(for: node) { send(frame, sockets) }
         case .rested(let node, _):
             for _ in sockets.waiting.take(for: node) { drop(sockets.channel, \.notConnected) }
-        case .down, .refused, .turnedAway, .frame, .joinRequest, .joinPortClosed, .deaf: break
+        case .down, .detour, .refused, .turnedAway, .frame, .joinRequest, .joinPortClosed, .deaf: break
         }
     }
 
-    func send(_ frame: Mailbox.Outgoing, _ sockets: ChannelSockets) {
+    /// Also connects a link on demand, or keeps it open.
+    func way(to node: NodeID, _ sockets: ChannelSockets) -> OutgoingLinks.Way {
         var actions: [OutgoingLinks.Action] = []
-        let way = sockets.links.way(to: frame.node, now: now(), &actions)
+        let way = sockets.links.way(to: node, now: now(), &actions)
         perform(actions, sockets)
+        return way
+    }
+
+    func send(_ frame: Mailbox.Outgoing, _ sockets: ChannelSockets) {
+        let way = way(to: frame.node, sockets)
+        // A detour goes first, because a link can look sound for seconds after it has broken.
+        if sockets.channel == .bulk, sendOnDetour(frame) { return }
         switch way {
         case .route(let route): send(frame, by: route, sockets)
         case .soon where sockets.waiting.add(frame, until: now() + settings.timing.patience): break
@@ -221,7 +234,7 @@ final class TransportLoop {
     }
 
     private func send(_ frame: Mailbox.Outgoing, by route: [UInt8], _ sockets: ChannelSockets) {
-        switch sockets.outward.send(to: route, frame.header, frame.octets) {
+        switch sockets.outward.send(to: route, frame.header.octets, frame.octets) {
         case .sent:
             statistics.withLock {
                 $0[sockets.channel].framesSent += 1
@@ -265,12 +278,15 @@ final class TransportLoop {
         let octets = message.buffer
         guard let header = FrameHeader(octets) else { return drop(sockets.channel, \.malformed) }
         let age = age(of: header, GaugeKey(node: node, channel: sockets.channel))
-        guard age <= sockets.limits.ageLongest else { return drop(sockets.channel, \.stale) }
+        let isDirectBulk = sockets.channel == .bulk && !header.isDetour
+        guard age <= sockets.limits.ageLongest, !(isDirectBulk && detours.hasOvertaken(header, of: node))
+        else { return drop(sockets.channel, \.stale) }
         let body = Array(octets.dropFirst(FrameHeader.sizeOctets))
         statistics.withLock {
             $0[sockets.channel].framesReceived += 1
             $0[sockets.channel].octetsReceived += UInt64(body.count)
         }
+        if header.isDetour { return receiveHop(body, from: node) }
         tell(.frame(LinkFrame(peer: node, channel: sockets.channel, octets: body, age: age)))
     }
 
@@ -283,7 +299,7 @@ final class TransportLoop {
         return gauges[key]!.age(header, now: now)
     }
 
-    private func drop(_ channel: Channel, _ reason: WritableKeyPath<TransportStatistics.Drops, UInt64>) {
+    func drop(_ channel: Channel, _ reason: WritableKeyPath<TransportStatistics.Drops, UInt64>) {
         statistics.withLock { $0[channel].dropped[keyPath: reason] += 1 }
     }
 

@@ -17,8 +17,6 @@ package final class CustomerService: Service {
     static let failOverPatience = Duration.seconds(15)
     static let retryPause = Duration.milliseconds(200)
     private static let finishTimeLongest = Duration.seconds(3)
-    /// If a member reports no progress for this long, it gets the changes from another delegate.
-    private static let relayDelay = Duration.milliseconds(500)
     private static let leadPause = Duration.milliseconds(300)
     /// The writer sends each change at once. The comparison is for the time while it is down.
     private static let comparisonInterval = Duration.seconds(30)
@@ -34,8 +32,6 @@ package final class CustomerService: Service {
     let isStandalone: @Sendable () async -> Bool
     /// The members to which a call with changes is on its way.
     private let sending = Mutex<Set<NodeID>>([])
-    /// The members for which `relay` runs.
-    private let relaying = Mutex<Set<NodeID>>([])
     private let delegated = Wakeup()
     private let conversions: PasswordConversions
 
@@ -127,29 +123,11 @@ package final class CustomerService: Service {
                         log.wakeup.request()
                     }
                 }
-                for member in log.membersToRelayTo where relaying.withLock({ $0.insert(member).inserted }) {
-                    group.addTask { [self] in
-                        await relay(to: member)
-                        relaying.withLock { _ = $0.remove(member) }
-                        log.wakeup.request()
-                    }
-                }
             }
         }
         // This task is cancelled, so its calls would fail.
         await Task { [log] in await Timeout.run(within: Self.finishTimeLongest) { await log.finishWriting() }
         }.value
-    }
-
-    /// Returns when the member has answered the writer with a new position, or needs no relay any more.
-    private func relay(to member: NodeID) async {
-        let known = log.state.withLock { $0.known[member] }
-        var relayed = LogPosition()
-        while (try? await Task.sleep(for: Self.relayDelay)) != nil, log.membersToRelayTo.contains(member),
-            log.state.withLock({ $0.known[member] }) == known
-        {
-            relayed = await log.relay(to: member, after: relayed) ?? relayed
-        }
     }
 
     private func keepWriter() async {

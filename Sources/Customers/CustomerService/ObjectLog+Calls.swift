@@ -15,7 +15,6 @@ extension ObjectLog {
         case push = "customers/append"
         case pull = "customers/log"
         case copy = "customers/copy"
-        case relay = "customers/relay"
     }
 
     struct Request: Codable {
@@ -28,8 +27,6 @@ extension ObjectLog {
         /// The writer's last position.
         var head: LogPosition?
         var offset: Int?
-        /// The id of the member that a relay is for.
-        var member: String?
     }
 
     struct Answer: Codable {
@@ -56,11 +53,10 @@ extension ObjectLog {
     // MARK: Asking
 
     func call(
-        _ call: Call, on member: NodeID, _ request: Request, _ parts: [[UInt8]] = [],
-        timeout: Duration = ObjectLog.timeout
+        _ call: Call, on member: NodeID, _ request: Request, _ parts: [[UInt8]] = []
     ) async throws -> (Answer, [ArraySlice<UInt8>]) {
         let octets = try await cluster.call(
-            call.rawValue, on: member, try Self.body(request, parts), timeout: timeout)
+            call.rawValue, on: member, try Self.body(request, parts), timeout: Self.timeout)
         return try Self.read(octets)
     }
 
@@ -84,7 +80,7 @@ extension ObjectLog {
         }
     }
 
-    /// Fetches changes if the writer cannot continue this log, or cannot reach this node. Returns whether it has tried.
+    /// Fetches changes if the writer cannot continue this log. Returns whether it has tried.
     @discardableResult
     package func fetchIfAsked() async -> Bool {
         guard let source = state.withLock({ $0.source.take() }) else { return false }
@@ -170,7 +166,6 @@ extension ObjectLog {
                 return (Answer(store, isAccepted: entries != nil), entries ?? [])
             }
         case .copy: return await reading { [self] in page(request, for: member, $0) }
-        case .relay: return (try await answerRelay(request, from: member), [])
         }
     }
 

@@ -38,6 +38,19 @@ struct RemainingVotersTests {
         #expect(voters.finding?.advice?.hasPrefix("first repair the broken link") == true)
     }
 
+    @Test("this node must not leave while no other one can be the middle of a detour")
+    func onlyMiddle() {
+        var voters = healthy
+        voters.reach = ["n2": [Self.n2], "n3": [Self.n3]]
+        #expect(voters.leaveObstacle == nil)
+        voters.detours = ["n2": [Self.n3]]
+        #expect(voters.leaveObstacle?.message == "n2 reaches n3 only through this node")
+        let n4 = NodeID(octets: [UInt8](repeating: 4, count: 32))!
+        voters.others.append(MemberIdentity(id: n4, name: "n4", isAlive: true))
+        voters.reach = ["n2": [Self.n2, n4], "n3": [Self.n3, n4], "n4": [Self.n2, Self.n3, n4]]
+        #expect(voters.leaveObstacle == nil)
+    }
+
     @Test("a member whose store cannot write has no vote")
     func sickStore() {
         var voters = healthy

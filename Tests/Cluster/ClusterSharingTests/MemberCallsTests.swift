@@ -122,7 +122,7 @@ struct MemberCallsTests {
     func failsWhileWaiting() async {
         let crowd = Crowd(peer: two.ownMember)
         let tasks = (1...MemberCalls.concurrentMost).map { _ in crowd.start("early") } + [crowd.start("late")]
-        crowd.calls.keepCalls(to: [])
+        crowd.calls.endCalls { _ in true }
         for task in tasks { await #expect(throws: CallFailure.unreachable) { try await task.value } }
         crowd.sent.continuation.finish()
         #expect(await crowd.sent.stream.allSatisfy { $0.name == "early" })

@@ -119,7 +119,9 @@ struct DemandTests {
         var waiting = WaitingFrames(framesMost: 2, octetsMost: 10)
         func add(_ count: Int, for node: NodeID) -> Bool {
             waiting.add(
-                .init(node: node, header: [], octets: [UInt8](repeating: 0, count: count)),
+                .init(
+                    node: node, header: FrameHeader(start: 1, stamp: 0),
+                    octets: [UInt8](repeating: 0, count: count)),
                 until: .start + .seconds(count))
         }
         #expect(add(1, for: Self.anna) && add(2, for: Self.anna) && !add(3, for: Self.anna))

@@ -67,7 +67,7 @@ final class Listener: Sendable {
         case .rested(let node, let channel): say("rested \(node.octets[0]) \(channel)")
         case .refused(let node): say("refused \(node.octets[0])")
         case .turnedAway(let node): say("turned away by \(node.octets[0])")
-        case .joinRequest, .joinPortClosed, .deaf: say("\(event)")
+        case .detour, .joinRequest, .joinPortClosed, .deaf: say("\(event)")
         }
     }
 }

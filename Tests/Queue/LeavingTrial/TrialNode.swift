@@ -88,7 +88,7 @@ final class TrialNode: Sendable {
             case .down(let node, let channel):
                 _ = failing.withLock { $0[node, default: [.control]].insert(channel) }
                 shell.member(node, is: .silent)
-            case .refused, .turnedAway, .joinRequest, .joinPortClosed, .deaf: break
+            case .detour, .refused, .turnedAway, .joinRequest, .joinPortClosed, .deaf: break
             }
         }
     }

@@ -12,6 +12,8 @@ struct MemberHealth: Sendable {
     var unlinkedSince: Timestamp?
     /// The control link is up, but the link for handovers has failed.
     var isBulkFailing = false
+    /// The name of the member that passes calls and mail on to it.
+    var middle: String?
     /// The control link has been up at some time since this node started.
     var wasEverLinked = true
 
@@ -63,17 +65,20 @@ struct MemberHealth: Sendable {
     }
 
     private var linkProblem: NodeStatus.Problem? {
+        let detour = middle.map { "; calls and mail take a detour through \($0)" } ?? ""
         if state == .alive || state == .draining, let unlinkedSince {
             let address = contact.map(ClusterService.place) ?? "it"
             return .init(
-                .degraded, "cannot reach \(name), which others see alive, since \(Moment(unlinkedSince))",
+                .degraded,
+                "cannot reach \(name), which others see alive, since \(Moment(unlinkedSince))\(detour)",
                 advice:
                     "check the network from here to \(address); `chappe doctor` there checks the other direction"
             ).alerting(.node, about: ["link to \(name)"])
         }
         guard isBulkFailing, let contact else { return nil }
         return .init(
-            .degraded, "\(name) is up, but this node cannot hand mail over to it",
+            .degraded,
+            "\(name) is up, but this node cannot hand mail over to it\(middle == nil ? "" : " directly")\(detour)",
             advice: "check that the firewall lets this node connect to its port \(contact.bulkPort)")
     }
 }

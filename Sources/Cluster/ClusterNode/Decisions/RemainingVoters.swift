@@ -2,15 +2,33 @@ import AdminProtocol
 import ClusterInterface
 import MailValues
 
-/// Whether the other voters keep a majority if this node stops.
+/// Whether the other voters keep a majority and their contact if this node stops.
 struct RemainingVoters {
     var others: [MemberIdentity]
     /// A voter whose store cannot write has no vote.
     var sick: Set<NodeID> = []
-    /// Whom each voter reaches, by its name. For one that has not said it, this node's view counts.
+    /// Whom each voter reaches directly, by its name. For one that has not said it, this node's view counts.
     var reach: [String: Set<NodeID>] = [:]
+    /// Whom each voter reaches on a detour, by its name.
+    var detours: [String: Set<NodeID>] = [:]
 
-    /// Nil if they do. Two members have no majority to lose.
+    /// Set if this node is the only one that can connect two others.
+    var leaveObstacle: AdminProblem? {
+        for one in others {
+            let middles = others.filter { reach[one.name]?.contains($0.id) == true }
+            for other in others
+            where detours[one.name]?.contains(other.id) == true
+                && !middles.contains(where: { reach[$0.name]?.contains(other.id) == true })
+            {
+                return AdminProblem(
+                    .refused, "\(one.name) reaches \(other.name) only through this node",
+                    advice: Self.linkAdvice)
+            }
+        }
+        return nil
+    }
+
+    /// Nil if the others keep a majority. Two members have no majority to lose.
     var finding: Checkup.Finding? {
         let living = Set(others.filter(\.isAlive).map(\.id))
         let able = Set(others.map(\.id)).subtracting(sick)
@@ -33,6 +51,8 @@ struct RemainingVoters {
             ?? names { sick.contains($0.id) }.map {
                 "first repair the store of \($0); see `chappe status` there"
             }
-            ?? "first repair the broken link; `chappe status` on each member names it"
+            ?? Self.linkAdvice
     }
+
+    private static let linkAdvice = "first repair the broken link; `chappe status` on each member names it"
 }

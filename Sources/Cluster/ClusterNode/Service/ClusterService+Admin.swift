@@ -216,34 +216,6 @@ extension ClusterService {
         sharing.ordered.apply(orders)
     }
 
-    /// How long a command waits for the members to confirm an order. A busy member that has just joined needs over 2 s.
-    private static let confirmationTimeout: Duration = .seconds(4)
-    /// The interval doubles. Most members confirm at once, and a command sends its orders one after the other.
-    private static let confirmationIntervalFirst: Duration = .milliseconds(5)
-    private static let confirmationIntervalLongest: Duration = .milliseconds(50)
-
-    /// Waits for confirmations of an order. Members that have left are in neither set.
-    private func tell(_ order: Order) async -> (told: Set<NodeID>, waiting: Set<NodeID>) {
-        guard let member else { return ([], []) }
-        var others = member.book.members.subtracting([member.me])
-        var absent: Set<NodeID> = []
-        for node in others {
-            let state = await member.driver.state(of: node)
-            if state == .left { others.remove(node) } else if state?.isPresent != true { absent.insert(node) }
-        }
-        var missing = others.subtracting(absent)
-        let end = ContinuousClock.now + Self.confirmationTimeout
-        var interval = Self.confirmationIntervalFirst
-        while !missing.isEmpty, ContinuousClock.now < end {
-            member.driver.ask(missing)
-            try? await Task.sleep(for: interval)
-            interval = min(interval * 2, Self.confirmationIntervalLongest)
-            missing = await member.driver.lacking(OrderFact.self, about: order.subject, among: missing)
-        }
-        let waiting = missing.union(absent)
-        return (others.subtracting(waiting), waiting)
-    }
-
     package func rotateLinkKey(by caller: Caller) async throws(AdminProblem) -> RotationAnswer {
         do {
             let serial = try await rotate()

@@ -71,6 +71,7 @@ extension ClusterService {
                     contact: member.directory.introduction(of: node)?.contact,
                     unlinkedSince: member.linked.missing(node, now: WallClock.now()),
                     isBulkFailing: member.linked.contains(node) && member.withoutBulk.contains(node),
+                    middle: member.detours[node].flatMap { names[$0] },
                     wasEverLinked: member.linked.wasEverUp(node)))
         }
         problems += MemberHealth.problems(of: others)

@@ -72,6 +72,13 @@ extension ClusterService {
         case .rested(let node, .bulk):
             member?.withoutBulk.remove(node)
             await updateAvailability(of: node)
+        case .detour(let node, let middle):
+            member?.detours[node] = middle
+            if let middle {
+                sharing.endCalls(to: node)
+                recordLimited("detour", of: node, fields: [("through", name(of: middle))])
+            }
+            await updateAvailability(of: node)
         case .joinRequest(let request): await answer(request)
         case .joinPortClosed: member?.joinPort = nil
         case .deaf(let endpoint, _):
@@ -136,10 +143,7 @@ extension ClusterService {
         let availability =
             member.book.isMember(node)
             ? MemberAvailability(state, isReached: member.reaches(node)) : .evicted
-        if state == .parked { self.member?.parked.insert(node) } else { self.member?.parked.remove(node) }
-        let isUnlinked = (state == .alive || state == .draining) && !member.linked.contains(node)
-        if isUnlinked { self.member?.unlinked.insert(node) } else { self.member?.unlinked.remove(node) }
-        self.member?.isRunning[node] = state?.isPresent == true && member.linked.contains(node)
+        self.member?.states[node] = state
         if member.availability[node] != availability { await set(availability, of: node) }
         updateRoster()
     }

@@ -167,8 +167,7 @@ extension ClusterService {
         member?.directory.forget(node)
         handle(clones: .evicted(node))
         member?.abilities[node] = nil
-        member?.isRunning[node] = nil
-        member?.unlinked.remove(node)
+        member?.states[node] = nil
         member?.linked.forget(node)
         member?.withoutBulk.remove(node)
         if node == member?.me {

@@ -1,3 +1,4 @@
+package import AdminProtocol
 import ClusterInterface
 import ClusterSharing
 import MailValues
@@ -5,15 +6,30 @@ import Membership
 
 /// Asks the voters whom they reach, because a link between two of them can be broken.
 extension ClusterService {
+    /// The ids of the living voters, with the one that answers.
+    private struct Reach: Codable, Sendable {
+        var direct: [String] = []
+        var onDetour: [String] = []
+    }
+
     private static let reachCall = "node/reach"
     private static let reachTimeout = Duration.seconds(2)
 
     func answerReachCalls() {
         sharing.allowWitnesses(toCall: Self.reachCall)
-        sharing.answer(Self.reachCall, to: Bool.self) { [weak sharing] _ in
-            sharing?.voters.filter(\.isAlive).map(\.id.hex) ?? []
+        sharing.answer(Self.reachCall, to: Bool.self) { [weak self] _ in
+            await self?.reach ?? Reach()
         }
     }
+
+    private var reach: Reach {
+        let living = Set(sharing.voters.filter(\.isAlive).map(\.id))
+        let onDetour = living.filter { member?.detours[$0] != nil }
+        return Reach(direct: living.subtracting(onDetour).map(\.hex), onDetour: onDetour.map(\.hex))
+    }
+
+    /// Why other members would lose their contact if this node left.
+    package func detourObstacle() async -> AdminProblem? { await remainingVoters().leaveObstacle }
 
     func remainingVoters() async -> RemainingVoters {
         let own = sharing.ownMember.id
@@ -24,8 +40,11 @@ extension ClusterService {
             await sharing.answers(
                 of: voters.others.filter(\.isAlive), to: Self.reachCall, Array("true".utf8),
                 timeout: Self.reachTimeout
-            ) as MemberAnswers<[String]>
-        for (name, ids) in all.answers { voters.reach[name] = Set(ids.compactMap { NodeID(hex: $0) }) }
+            ) as MemberAnswers<Reach>
+        for (name, reach) in all.answers {
+            voters.reach[name] = Set(reach.direct.compactMap { NodeID(hex: $0) })
+            voters.detours[name] = Set(reach.onDetour.compactMap { NodeID(hex: $0) })
+        }
         return voters
     }
 }

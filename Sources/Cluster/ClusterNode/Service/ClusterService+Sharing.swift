@@ -6,17 +6,19 @@ import MailValues
 import Membership
 
 extension ClusterService {
-    /// Passes the current members to `sharing`.
+    /// Passes the current members to `sharing`, and tells the transport which of them need a detour.
     func updateRoster() {
         guard let member, !member.hasEnded else { return }
         let names = member.book.names(departed: member.gone)
         var roster = SharedCluster.Roster(id: member.me, name: names[member.me] ?? settings.name)
         roster.own.isWitness = member.isWitness
         roster.witnesses = member.book.members.filter(member.book.isWitness)
-        let others = member.others.sorted().map {
-            MemberIdentity(
-                id: $0, name: names[$0] ?? "\($0)", isAlive: member.isRunning[$0] ?? false,
-                isUnlinked: member.unlinked.contains($0), isWitness: member.book.isWitness($0))
+        let others = member.others.sorted().map { node in
+            let (state, hasWay) = (member.states[node], member.linked.contains(node) || member.reaches(node))
+            return MemberIdentity(
+                id: node, name: names[node] ?? "\(node)", isAlive: hasWay && state?.isPresent == true,
+                isUnlinked: !hasWay && (state == .alive || state == .draining),
+                isWitness: member.book.isWitness(node))
         }
         roster.others = others.filter { member.sharesMail(with: $0.id) }
         roster.votingOnly = others.filter {
@@ -26,7 +28,7 @@ extension ClusterService {
             roster.predecessors[successor.node] = Set(successor.succession?.predecessors ?? []).subtracting(
                 member.book.members)
         }
-        roster.parked = member.parked
+        roster.parked = Set(member.states.filter { $0.value == .parked }.keys)
         roster.older = member.others.filter { member.abilities[$0]?.contains(.sharing) == false }
         roster.withoutAgreement = member.others.filter { member.abilities[$0]?.contains(.agreement) != true }
         roster.admitted = member.others.subtracting(member.history.absent).filter(member.sharesMail).union([
@@ -38,5 +40,11 @@ extension ClusterService {
         }
         roster.send = { [transport = member.driver.transport] in transport.send($0, to: $1, on: .bulk) }
         sharing.update(roster)
+        // Version 0.3.0 knows no detours.
+        let able = member.others.subtracting(roster.withoutAgreement).filter {
+            member.states[$0]?.isPresent == true
+        }
+        let middles = able.filter(member.reachesDirectly)
+        member.driver.transport.setDetours(to: able.subtracting(middles), through: middles)
     }
 }

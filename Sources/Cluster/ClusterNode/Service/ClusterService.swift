@@ -71,10 +71,10 @@ package actor ClusterService {
         var lookups: [NodeID: [IPAddress]] = [:]
         /// As last reported to the host.
         var availability: [NodeID: MemberAvailability] = [:]
-        /// Whether each member is alive and its control link works.
-        var isRunning: [NodeID: Bool] = [:]
-        /// The members that are up, and that only this node cannot reach.
-        var unlinked: Set<NodeID> = []
+        /// As the driver last reported them.
+        var states: [NodeID: MemberState] = [:]
+        /// For each member that this node reaches on a detour, the member in the middle.
+        var detours: [NodeID: NodeID] = [:]
         /// The driver has stopped.
         var hasEnded = false
         var linked = LinkWatch()
@@ -88,8 +88,6 @@ package actor ClusterService {
         var withoutBulk: Set<NodeID> = []
         /// The number of events about each member in this minute.
         var lines: [NodeID: Int] = [:]
-        /// The members that have stopped on purpose, and are still expected back.
-        var parked: Set<NodeID> = []
         /// The transport's count of refused connections when it was last logged.
         var unknownPeersLogged = (count: UInt64(0), at: ContinuousClock.now - .seconds(60))
 
@@ -106,7 +104,9 @@ package actor ClusterService {
         func sharesMail(with node: NodeID) -> Bool { !isWitness && !book.isWitness(node) }
 
         /// The link for handovers connects on demand, so it counts as working until it fails.
-        func reaches(_ node: NodeID) -> Bool { linked.contains(node) && !withoutBulk.contains(node) }
+        func reachesDirectly(_ node: NodeID) -> Bool { linked.contains(node) && !withoutBulk.contains(node) }
+
+        func reaches(_ node: NodeID) -> Bool { reachesDirectly(node) || detours[node] != nil }
     }
 
     let settings: Settings
@@ -147,6 +147,7 @@ package actor ClusterService {
         self.host = host
         answerConsentCalls()
         answerReachCalls()
+        answerConfirmationCalls()
     }
 
     // MARK: Start and end

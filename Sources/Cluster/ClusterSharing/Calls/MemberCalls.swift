@@ -84,10 +84,10 @@ final class MemberCalls: Sendable {
         return await places.take(within: wait, goesFirst: timeout <= Self.shortTimeout)
     }
 
-    /// Ends the calls to all other members, which would only time out. Those that wait for a place are not sent.
-    func keepCalls(to living: Set<NodeID>) {
+    /// Ends the calls to these members, which would only time out. Those that wait for a place are not sent.
+    func endCalls(to isMeant: (NodeID) -> Bool) {
         let ended = state.withLock { state in
-            Set(state.waiting.keys).subtracting(living).compactMap { state.waiting.removeValue(forKey: $0) }
+            state.waiting.keys.filter(isMeant).compactMap { state.waiting.removeValue(forKey: $0) }
         }
         for calls in ended {
             for call in calls.values { call.yield(.failure(.unreachable)) }

@@ -13,9 +13,6 @@ struct ComparisonSchedule {
     /// For the other members, in case no neighbour uses the table.
     static let distantInterval = Duration.seconds(3600)
 
-    /// While a link is broken, that member's writes arrive only through the comparisons with the others.
-    static let detourInterval = Duration.seconds(2)
-
     private var due: [NodeID: Instant] = [:]
     private var neighbours: Set<NodeID> = []
     private var nearest: Set<NodeID> = []

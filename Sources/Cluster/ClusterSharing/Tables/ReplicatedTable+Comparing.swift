@@ -97,9 +97,6 @@ extension ClusterAccess {
         await changes.run(pause: .zero, timeout: timeout) {
             let others = await isOn() ? livingOthers : []
             schedule.adopt(living: others, own: ownMember.id)
-            let interval =
-                members.contains(where: \.isUnlinked)
-                ? min(interval, ComparisonSchedule.detourInterval) : interval
             for member in others where schedule.isDue(member, now: .now) {
                 if (try? await fetch(member)) != nil {
                     schedule.compared(with: member, interval: interval) { .nextMultiple(of: $0) }

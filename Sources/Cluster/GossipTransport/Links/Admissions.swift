@@ -49,5 +49,6 @@ struct Admissions {
     }
 
     func number(of key: LinkKey) -> UInt32? { keys[key]?.number }
+    func node(with key: LinkKey) -> NodeID? { keys[key]?.node }
     func node(of number: UInt32) -> NodeID? { nodes[number] }
 }

@@ -116,9 +116,10 @@ extension RelayNode {
         return others.contains { $0.state == .alive } ? copies.leaveObstacle : Self.noReceiver(among: others)
     }
 
-    /// The cluster would lose its etcd or its newest customers.
+    /// The cluster would lose its etcd, its newest customers or the only way between two members.
     private func roleRefusal() async -> AdminProblem? {
         if let problem = await cluster.leaveObstacle() ?? coordinator.ownEtcd.leaveObstacle { return problem }
+        if let problem = await cluster.detourObstacle() { return problem }
         return await customersLeaveObstacle()
     }
 
