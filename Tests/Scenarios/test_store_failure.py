@@ -1,8 +1,10 @@
 """A member runs, but its store cannot write."""
 
 import itertools
+import shutil
 
 import pytest
+import spaces
 from harness import HOST, PATIENCE, wait_for
 from test_copies import await_deferral
 from test_customers import ACME, ANNA, load
@@ -56,7 +58,7 @@ def test_a_node_whose_disk_has_hung_accepts_nothing_of_a_tenant_that_was_suspend
     hung.slow_disk(10 * PATIENCE)
     try:
         put(first, "earlier")
-        wait_for(lambda: not hung.is_ready, "the detection of the hang")
+        wait_for(lambda: "the node refuses mail until" in hung.log.read_text(), "the detection of the hang")
         put(first, "acme", suspended=True)
         # The change then arrives after the node has noticed the end of the hang.
         hung.slow_disk(3)
@@ -76,6 +78,18 @@ def test_commands_blame_the_failed_store_and_nothing_else(world):
     assert "store is not working" in sick.run("store", "backup", sick.data / "backup").stderr
     well.kill()
     assert "of a member that has answered" in sick.run("quarantine", "release", sent.id).stderr
+
+
+def test_a_full_disk_is_not_blamed_on_a_tenant(world):
+    node = world.node(start=False)
+    spaces.run("mount", "--mkdir", "-t", "tmpfs", "-o", "size=600m,mode=700", "tmpfs", node.data)
+    world.cleanup.callback(spaces.run, "umount", "--lazy", node.data)
+    node.start()
+    load(node, ACME)
+    world.remote.defer()
+    assert node.send_until_final("sam@remote.example", ANNA, source=HOST).accepted
+    node.shell("fallocate", "-l", shutil.disk_usage(node.data).free - 2**20, node.data / "filler")
+    assert "its share" not in node.await_problem("the disk is full")
 
 
 @pytest.mark.parametrize("is_writer", [True, False], ids=["writer", "standby"])

@@ -291,6 +291,19 @@ def test_a_node_that_was_just_cut_off_releases_nothing(world):
     expect_once(world, [caught], nodes)
 
 
+def test_a_recovery_says_why_it_skips_mail_that_may_be_taken_over(world):
+    owner, *others = nodes = world.cluster(3)
+    world.await_etcd(nodes)
+    world.mailboxes.defer()
+    await_deferral(owner, message := owner.send())
+    await_copies(owner, others, 1)
+    others[0].must("queue", "delete", message.id, "--all-nodes", "--yes", "--reason", "scenario")
+    world.cut(owner)
+    wait_for(lambda: all(owner.sees()[node.name] == "dead" for node in others), "the partition")
+    answer = owner.run("dropped", "recover", message.id)
+    assert answer.stdout == "0 messages recovered\n" and "may have taken it over" in answer.stderr
+
+
 def test_a_hold_during_a_take_over_says_that_it_is_incomplete(world):
     owner, holder = world.cluster(2)
     sent = queue_copied(world, owner, [holder])

@@ -131,7 +131,7 @@ struct DroppedCommand: ParsableCommand {
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
             let outcome = try change.perform(Routes.recoverDropped, "recovered", client, on: screen)
-            guard outcome != .partial else { return outcome }
+            guard outcome != .partial || !change.selection.ids.isEmpty else { return outcome }
             let rest = try? client.send(
                 DroppedRequest(change.selection.value(for: client)), to: Routes.dropped)
             if rest?.entries.isEmpty == false {
