@@ -111,8 +111,9 @@ package final class EtcdService: Sendable {
         return (access, view.trust.hashValue, view.book.generation)
     }
 
-    func livingVoters(_ view: EtcdView) -> [String: EtcdCard] {
-        let alive = Set(seams.cluster.voters.filter(\.isAlive).map(\.id.hex))
+    func livingVoters(_ view: EtcdView, withUnlinked: Bool = false) -> [String: EtcdCard] {
+        let alive = Set(
+            seams.cluster.voters.filter { $0.isAlive || withUnlinked && $0.isUnlinked }.map(\.id.hex))
         return view.book.cards.filter {
             $1.mayVote && $1.generation == view.book.generation && alive.contains($0)
         }

@@ -203,7 +203,8 @@ struct EtcdSupervisor {
             failures = EtcdFailures()
         }
         // † Behind a broken link to the leader, a sound etcd is silent too. Restarts would end with the loss of its data.
-        let isAtFault = answer.ownFailure != nil && answer.url != nil && !probe.hasFault
+        let isAtFault =
+            answer.ownFailure != nil && answer.url != nil && !(probe.hasFault && calls.reaches(own))
         silentSince = isAtFault ? silentSince ?? now : nil
         service.note(isServed: answer.url != nil && probe.alarm == nil)
         return answer
@@ -211,7 +212,8 @@ struct EtcdSupervisor {
 
     private mutating func runProbe(_ view: EtcdView, _ calls: EtcdAPI, isSound: Bool) {
         probe.run(
-            calls, ownURL: isSound ? view.card.clientURL : nil, voters: service.livingVoters(view), now: now
+            calls, ownURL: isSound ? view.card.clientURL : nil,
+            voters: service.livingVoters(view, withUnlinked: true), now: now
         ) {
             [service] in service.isStopping
         }
