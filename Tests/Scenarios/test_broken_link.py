@@ -98,6 +98,16 @@ def test_mail_reaches_its_only_source_address(world):
     assert [arrival.client for arrival in world.remote.arrivals(sent)] == [address]
 
 
+def test_a_firewall_that_rejects_is_no_proof_of_a_death_when_the_detour_ends(world):
+    # Only without a take-over by time may the owner go on alone.
+    owner, holder, middle = world.cluster(3, etcd=False)
+    world.network.block(holder.number, owner.number, refuses=True)
+    await_detour(owner, holder)
+    queue_copied(world, owner, [holder, middle])
+    middle.kill()
+    wait_for(lambda: f"of {owner.name} may be out of date" in holder.run("status").stdout, "the warning")
+
+
 def test_an_etcd_that_cannot_reach_its_leader_is_not_restarted(world):
     nodes = world.cluster(3)
     world.await_etcd(nodes)

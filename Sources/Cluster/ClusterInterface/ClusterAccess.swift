@@ -20,6 +20,8 @@ package struct MemberIdentity: Sendable, Hashable {
     package var isAlive: Bool
     /// This node cannot call it, but no member suspects it. Their link is broken, and no detour works.
     package var isUnlinked: Bool
+    /// The calls to it pass through another member.
+    package var isOnDetour = false
     /// A witness only votes and runs etcd. The operator's token decides this, for as long as it is a member.
     package var isWitness: Bool
 

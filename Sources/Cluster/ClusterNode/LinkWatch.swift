@@ -8,6 +8,7 @@ struct LinkWatch: Sendable {
     private var linked: Set<NodeID> = []
     private var everLinked: Set<NodeID> = []
     private var missedSince: [NodeID: Timestamp] = [:]
+    private var bypassed: Set<NodeID> = []
 
     func contains(_ node: NodeID) -> Bool { linked.contains(node) }
 
@@ -23,6 +24,7 @@ struct LinkWatch: Sendable {
     mutating func up(_ node: NodeID) {
         linked.insert(node)
         everLinked.insert(node)
+        bypassed.remove(node)
         missedSince[node] = nil
     }
 
@@ -31,8 +33,19 @@ struct LinkWatch: Sendable {
         expect(node, now: now)
     }
 
+    /// Call it while a detour to the member works.
+    mutating func bypass(_ node: NodeID) {
+        if !linked.contains(node) { bypassed.insert(node) }
+    }
+
+    /// Whether the member has answered on a detour since its link went down.
+    ///
+    /// † A refused connection then comes from a firewall, and does not show that the process has ended.
+    func wasBypassed(_ node: NodeID) -> Bool { bypassed.contains(node) }
+
     mutating func forget(_ node: NodeID) {
         everLinked.remove(node)
+        bypassed.remove(node)
         linked.remove(node)
         missedSince[node] = nil
     }

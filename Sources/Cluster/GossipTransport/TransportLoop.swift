@@ -279,7 +279,8 @@ final class TransportLoop {
         guard let header = FrameHeader(octets) else { return drop(sockets.channel, \.malformed) }
         let age = age(of: header, GaugeKey(node: node, channel: sockets.channel))
         let isDirectBulk = sockets.channel == .bulk && !header.isDetour
-        guard age <= sockets.limits.ageLongest, !(isDirectBulk && detours.hasOvertaken(header, of: node))
+        guard age <= sockets.limits.ageLongest,
+            !isDirectBulk || detours.admitDirect(header, from: node, now: now())
         else { return drop(sockets.channel, \.stale) }
         let body = Array(octets.dropFirst(FrameHeader.sizeOctets))
         statistics.withLock {

@@ -35,8 +35,10 @@ final class OwnerWatch: Sendable {
         var hasStopped = false
 
         /// Returns the state for this review. It sets `known` before the calls, so that an `askAgain` during them counts.
-        mutating func beginReview(living new: Set<NodeID>, now: Timestamp) -> State {
-            lastContact.update(living: new, now: now)
+        mutating func beginReview(living members: [MemberIdentity], now: Timestamp) -> State {
+            let new = Set(members.map(\.id))
+            // † A member on a detour is lost together with the one in the middle.
+            lastContact.update(living: Set(members.filter { !$0.isOnDetour }.map(\.id)), now: now)
             // A member that is gone may have stored `outlived`, so this node needs newer answers.
             if isStopping || !living.isSubset(of: new) { known = [] }
             known.subtract(returning.filter { $0.value <= now }.keys)
@@ -147,7 +149,7 @@ final class OwnerWatch: Sendable {
         guard context.isOn, others.count > 1, !state.withLock(\.hasStopped) else { return true }
         let owners = Set(others.filter { !$0.isWitness }.map(\.id))
         let living = Set(others.filter(\.isAlive).map(\.id))
-        let old = state.withLock { $0.beginReview(living: living, now: now) }
+        let old = state.withLock { $0.beginReview(living: others.filter(\.isAlive), now: now) }
         let silent = old.living.subtracting(living).subtracting(old.stopped)
         if !silent.isEmpty, 2 * living.count < others.count { lostMajority() }
         let told = old.lastContact.untold.intersection(living)

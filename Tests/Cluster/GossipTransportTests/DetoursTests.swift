@@ -163,9 +163,20 @@ struct DetoursTests {
         let frame = ends.frame()
         _ = ends.deliver(frame)
         let earlier = ends.now - .milliseconds(1)
-        #expect(ends.receiver.hasOvertaken(FrameHeader(start: 1, at: earlier), of: Self.here))
-        #expect(!ends.receiver.hasOvertaken(FrameHeader(start: 1, at: ends.now), of: Self.here))
-        #expect(!ends.receiver.hasOvertaken(FrameHeader(start: 9, at: earlier), of: Self.here))
+        let headers = [(1, earlier), (1, ends.now), (9, earlier)].map { FrameHeader(start: $0, at: $1) }
+        let now = ends.nowThere
+        #expect(
+            headers.map { ends.receiver.admitDirect($0, from: Self.here, now: now) } == [false, true, true])
+    }
+
+    @Test("after the link has returned, a frame on the detour counts only for a moment", arguments: [0, 1])
+    func handBack(excess: Int) throws {
+        var ends = try Ends()
+        let frame = ends.frame()
+        ends.now = ends.now + Detours.handBackTime + .milliseconds(excess)
+        let (header, now) = (FrameHeader(start: 1, at: ends.now), ends.nowThere)
+        _ = ends.receiver.admitDirect(header, from: Self.here, now: now)
+        #expect((ends.deliver(frame) != nil) == (excess == 0))
     }
 
     @Test("only the receiver can open a sealed message, and only as one from its sender")

@@ -36,6 +36,8 @@ extension CopyTests {
     }
 
     enum Outage: CaseIterable {
+        /// The owner reaches the holder only through the member that crashes.
+        case crashOfMiddle
         case powerLoss, stopOfAll, ownerDiesBetweenStops, stopsBeforeOwner, crashesBeforeOwner
         case powerLossAfterReturn
     }
@@ -62,8 +64,12 @@ extension CopyTests {
             // To a node that has closed its links, the owner looks dead.
             cluster.setAlive(false, member: 0)
             await nodes[1].service.stepMembers()
-        case .crashesBeforeOwner, .powerLossAfterReturn:
-            cluster.setAlive(false, member: 2)
+        case .crashesBeforeOwner, .powerLossAfterReturn, .crashOfMiddle:
+            if outage == .crashOfMiddle {
+                cluster.putOnDetour(member: 2)
+            } else {
+                cluster.setAlive(false, member: 2)
+            }
             await owner.service.stepMembers()
             cluster.clock.advance(by: LastContact.togetherTime)
             for node in nodes.prefix(2) { await node.service.stepMembers() }
@@ -78,7 +84,7 @@ extension CopyTests {
         for index in 0...2 { cluster.setAlive(index > 0, member: index) }
         let observer = try Node(1, of: cluster, zone: "west", disk: nodes[1].disk)
         let restarted = try restartHolder()
-        let isDoubtful = outage == .stopsBeforeOwner || outage == .crashesBeforeOwner
+        let isDoubtful = [.stopsBeforeOwner, .crashesBeforeOwner, .crashOfMiddle].contains(outage)
         cluster.clock.advance(by: .seconds(5))
         await work(restarted)
         #expect(restarted.service.doubtfulCopies(of: "node1", releasing: false) == (isDoubtful ? 1 : 0))

@@ -123,15 +123,17 @@ extension CopyTests {
         #expect((batch != nil) == isAllowed)
     }
 
-    @Test("a request that arrives after a later one changes nothing")
-    func lateRequest() async throws {
+    @Test(
+        "a request that arrives after a later one changes nothing",
+        arguments: [CopyCall.write, CopyCall.open])
+    func lateRequest(call: String) async throws {
         var late = store.link(link) { $0.request(owner.takeOverTerms, now: cluster.clock.now) }
         (late.life, late.round) = (store.life, store.newRound())
         late.operations = [CopyOperation(kind: .drop, id: Self.id).octets[...]]
         _ = try await accept()
         await work(owner)
         let answer = try? await cluster[0].call(
-            CopyCall.write, on: holder.id, late.octets, timeout: .seconds(1))
+            call, on: holder.id, late.octets, timeout: .seconds(1))
         #expect(answer == nil && holder.service.hasCopy(of: Self.id))
     }
 

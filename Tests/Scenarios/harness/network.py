@@ -70,11 +70,12 @@ class Network(spaces.Spaces):
         super().add(number)
         run("ip", "-n", self.name(number), "route", "replace", "default", "via", GATEWAY)
 
-    def block(self, sender, receiver):
-        """Drops the packets of one direction between two nodes, until `heal`."""
+    def block(self, sender, receiver, refuses=False):
+        """Drops the packets of one direction between two nodes, or answers them with a reset, until `heal`."""
+        verdict = "meta l4proto tcp reject with tcp reset" if refuses else "drop"
         self.deaf.add(receiver)
         run("ip", "netns", "exec", self.name(receiver), "nft",
-            f"table ip blocked {{ chain input {{ type filter hook input priority 0; ip saddr {spaces.LINKS}.{sender} drop; }}; }}")
+            f"table ip blocked {{ chain input {{ type filter hook input priority 0; ip saddr {spaces.LINKS}.{sender} {verdict}; }}; }}")
 
     def heal(self):
         super().heal()

@@ -40,6 +40,8 @@ package final class FakeCluster: Sendable {
         state.withLock { $0.members[index].isAlive = isAlive }
     }
 
+    package func putOnDetour(member index: Int) { state.withLock { $0.members[index].isOnDetour = true } }
+
     package func add(_ text: String, to table: OrderedTable, lifetime: Duration? = nil) {
         lift(text, from: table)
         let now = clock.now

@@ -40,7 +40,7 @@ extension ClusterService {
 
     /// Asks the members on a detour with a call, because gossip confirms only over a direct link.
     private func confirmers(of order: Order, among nodes: Set<NodeID>) async -> [NodeID] {
-        let asked = sharing.voters.filter { nodes.contains($0.id) && member?.detours[$0.id] != nil }
+        let asked = sharing.voters.filter { nodes.contains($0.id) && $0.isOnDetour }
         guard !asked.isEmpty, let version = await member?.driver.version(OrderFact.self, about: order.subject)
         else { return [] }
         let all: MemberAnswers<Bool> = await sharing.answers(

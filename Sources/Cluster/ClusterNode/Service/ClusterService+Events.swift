@@ -87,6 +87,7 @@ extension ClusterService {
         case .turnedAway(let node): turnedAway(by: node)
         case .refused(let node):
             member?.keyRefusals[node] = nil
+            guard member?.linked.wasBypassed(node) == false else { return }
             member?.refusedAt[node] = clock().uptime
             if member?.sharesMail(with: node) == true { host?.connectionRefused(by: node) }
         case .rested(_, .control), .frame: break
@@ -144,6 +145,7 @@ extension ClusterService {
             member.book.isMember(node)
             ? MemberAvailability(state, isReached: member.reaches(node)) : .evicted
         self.member?.states[node] = state
+        if member.detours[node] != nil { self.member?.linked.bypass(node) }
         if member.availability[node] != availability { await set(availability, of: node) }
         updateRoster()
     }

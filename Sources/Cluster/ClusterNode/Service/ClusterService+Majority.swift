@@ -8,8 +8,8 @@ import Membership
 extension ClusterService {
     /// The ids of the living voters, with the one that answers.
     private struct Reach: Codable, Sendable {
-        var direct: [String] = []
-        var onDetour: [String] = []
+        var direct: [String]
+        var onDetour: [String]
     }
 
     private static let reachCall = "node/reach"
@@ -17,15 +17,12 @@ extension ClusterService {
 
     func answerReachCalls() {
         sharing.allowWitnesses(toCall: Self.reachCall)
-        sharing.answer(Self.reachCall, to: Bool.self) { [weak self] _ in
-            await self?.reach ?? Reach()
+        sharing.answer(Self.reachCall, to: Bool.self) { [weak sharing] _ in
+            let living = sharing?.voters.filter(\.isAlive) ?? []
+            return Reach(
+                direct: living.filter { !$0.isOnDetour }.map(\.id.hex),
+                onDetour: living.filter(\.isOnDetour).map(\.id.hex))
         }
-    }
-
-    private var reach: Reach {
-        let living = Set(sharing.voters.filter(\.isAlive).map(\.id))
-        let onDetour = living.filter { member?.detours[$0] != nil }
-        return Reach(direct: living.subtracting(onDetour).map(\.hex), onDetour: onDetour.map(\.hex))
     }
 
     /// Why other members would lose their contact if this node left.

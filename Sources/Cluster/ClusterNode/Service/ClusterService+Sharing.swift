@@ -15,10 +15,12 @@ extension ClusterService {
         roster.witnesses = member.book.members.filter(member.book.isWitness)
         let others = member.others.sorted().map { node in
             let (state, hasWay) = (member.states[node], member.linked.contains(node) || member.reaches(node))
-            return MemberIdentity(
+            var other = MemberIdentity(
                 id: node, name: names[node] ?? "\(node)", isAlive: hasWay && state?.isPresent == true,
                 isUnlinked: !hasWay && (state == .alive || state == .draining),
                 isWitness: member.book.isWitness(node))
+            other.isOnDetour = member.detours[node] != nil
+            return other
         }
         roster.others = others.filter { member.sharesMail(with: $0.id) }
         roster.votingOnly = others.filter {

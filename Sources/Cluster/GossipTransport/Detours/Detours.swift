@@ -33,6 +33,8 @@ struct Detours {
     static let probesAtOnce = 2
     /// Each reading lowers the offset by this many milliseconds, so that it follows a slower clock.
     private static let drift: Int64 = 1
+    /// When a link returns, the frames that are still on the detour have this long to arrive.
+    static let handBackTime = Duration.seconds(1)
     /// A frame's number is the receiver's clock, with room for 65,536 frames in each millisecond.
     private static let numberShift: UInt64 = 16
 
@@ -47,11 +49,14 @@ struct Detours {
     /// The last frame that has come from each member on a detour.
     private var received: [NodeID: (number: UInt64, sender: FrameHeader)] = [:]
 
+    /// When the last bulk frame has come from each member on the direct link.
+    private var lastDirect: [NodeID: Uptime] = [:]
+
     init(start: UInt32, timing: LinkTiming, ageLongest: Duration) {
         (self.start, self.timing, self.ageLongest) = (start, timing, ageLongest)
     }
 
-    /// A way ends after this time without an answer or a frame.
+    /// A detour ends this long after the last probe that was answered, and a return way this long after the last frame.
     private var lifetime: Duration { timing.heartbeat + timing.heartbeatTimeout }
 
     // MARK: Finding ways
@@ -145,7 +150,7 @@ struct Detours {
         return .send(message, to: node, through: way.middle)
     }
 
-    /// Returns nil for a frame that is repeated, too old, or meant for an earlier start of this node.
+    /// Returns nil for a frame that is repeated, too old, overtaken, or meant for an earlier start of this node.
     mutating func receive(
         _ message: DetourMessage, from node: NodeID, through middle: NodeID, now: Uptime
     ) -> [Action]? {
@@ -158,7 +163,8 @@ struct Detours {
         case .frame, .returnFrame:
             let age = max(.zero, now - message.receiver.time)
             guard message.receiver.start == start, age <= ageLongest,
-                message.number > received[node]?.number ?? 0
+                message.number > received[node]?.number ?? 0,
+                lastDirect[node].map({ $0 - message.receiver.time <= Self.handBackTime }) ?? true
             else { return nil }
             received[node] = (message.number, message.sender)
             if message.kind == .frame, !isOpen(to: node) {
@@ -169,12 +175,15 @@ struct Detours {
         }
     }
 
-    /// Whether a later frame has come on a detour.
+    /// Notes a bulk frame on the direct link. Returns false if a later one has come on a detour.
     ///
     /// † A link that returns brings what was queued for it. Such a request could undo a later one.
-    func hasOvertaken(_ header: FrameHeader, of node: NodeID) -> Bool {
-        guard let last = received[node]?.sender else { return false }
-        return last.start == header.start && last.stamp > header.stamp
+    mutating func admitDirect(_ header: FrameHeader, from node: NodeID, now: Uptime) -> Bool {
+        if let last = received[node]?.sender, last.start == header.start, last.stamp > header.stamp {
+            return false
+        }
+        lastDirect[node] = now
+        return true
     }
 
     private func header(_ now: Uptime) -> FrameHeader { FrameHeader(start: start, at: now) }

@@ -33,9 +33,11 @@ extension CopyHolder {
     }
 
     private func open(_ request: CopyRequest, from owner: NodeID) async throws -> CopyAnswer {
-        let (term, hasCopies) = state.withLock { state in
+        let (term, hasCopies) = try state.withLock { state in
+            guard state.admit(request, from: owner) else {
+                throw CallFailure("a later request has overtaken it")
+            }
             (state.gone[owner], state.releasedUntil[owner]) = (nil, nil)
-            state.rounds[owner] = (request.life, request.round)
             return (state.pairs[owner]?.term, state.count(of: owner) > 0)
         }
         switch term?.opening(request, identity, hasCopies: hasCopies) ?? .replace {
