@@ -1,8 +1,8 @@
 """The link between two members is broken, and both still reach a third one."""
 
+import re
 import time
 
-import pytest
 import spaces
 from harness import HOST, wait_for
 from test_copies import await_copies, expect_once, queue_copied
@@ -17,7 +17,7 @@ def await_detour(one, other):
 def break_link(world, one, other):
     """Returns when both ends report the broken link and its detour."""
     world.sever(one, other)
-    wait_for(lambda: all("take a detour through" in node.run("status").stdout for node in (one, other)), "the detours")
+    wait_for(lambda: all(re.search("cannot reach .* take a detour", node.run("status").stdout) for node in (one, other)), "the detours")
 
 
 def with_witness(world, settings=""):
@@ -147,11 +147,16 @@ def test_explain_does_not_deny_mail_on_a_member_that_cannot_be_reached(world):
     wait_for(lambda: "a member that has answered" in apart.run("explain", sent.id).stdout, "the copied history")
 
 
-@pytest.mark.parametrize("command", ["can-stop", "leave"])
-def test_only_the_member_in_the_middle_must_stay(world, command):
+def test_only_the_member_in_the_middle_must_stay(world):
     one, other, middle = nodes = world.cluster(3)
     world.await_etcd(nodes)
     break_link(world, one, other)
-    refusal = middle.run(command)
-    assert refusal.returncode and "first repair the broken link" in refusal.stdout + refusal.stderr
-    assert "has no majority" not in one.run("can-stop").stdout
+    assert f"detour through {middle.name}" in one.run("members").stdout
+    for command in "can-stop", "leave":
+        refusal = middle.run(command)
+        assert refusal.returncode and f"reaches {other.name} only through this node" in refusal.stdout + refusal.stderr
+    assert one.run("can-stop").stdout.count("broken link") == 0
+    unconfirmed = one.run("force-leave", middle.name, "--even-if-alive", "--reason", "scenario")
+    assert f"reaches {other.name} through {middle.name}" in unconfirmed.stderr
+    one.must("leave")
+    assert "cannot reach" not in one.run("status").stdout

@@ -53,9 +53,9 @@ struct LinkWatch: Sendable {
     /// Since when an expected link is down; nil if it is not.
     func silentSince(_ node: NodeID) -> Timestamp? { missedSince[node] }
 
-    /// The same, but nil until `patience` has passed.
+    /// The same, but nil until `patience` has passed. A clock that was set back does not prolong that.
     func missing(_ node: NodeID, now: Timestamp) -> Timestamp? {
-        guard let since = missedSince[node], now - since >= Self.patience else { return nil }
+        guard let since = missedSince[node], now - since >= Self.patience || now < since else { return nil }
         return since
     }
 }

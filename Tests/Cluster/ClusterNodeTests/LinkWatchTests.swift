@@ -9,6 +9,16 @@ struct LinkWatchTests {
 
     private func node(_ number: UInt8) -> NodeID { NodeID(octets: [UInt8](repeating: number, count: 32))! }
 
+    @Test("stay bypassed until they return, and a detour beside a working link does not count")
+    func bypass() {
+        var watch = LinkWatch()
+        watch.bypass(node(1))
+        #expect(watch.wasBypassed(node(1)))
+        watch.up(node(1))
+        watch.bypass(node(1))
+        #expect(!watch.wasBypassed(node(1)))
+    }
+
     @Test("are told of after a while, from when they were last there or first tried")
     func missing() {
         let cases: [(steps: [(Int64, Step)], now: Int64, since: Int64?)] = [
@@ -21,6 +31,8 @@ struct LinkWatchTests {
             // Each attempt that fails ends again; it has been missing from the first on.
             ([(0, .up), (50, .down), (60, .down), (62, .expect)], 66, 50),
             ([(0, .up), (50, .down), (60, .up), (70, .down)], 80, nil),
+            // The clock was set back.
+            ([(600, .down)], 30, 600),
             ([(0, .expect), (50, .forget)], 100, nil),
         ]
         for (number, sample) in cases.enumerated() {

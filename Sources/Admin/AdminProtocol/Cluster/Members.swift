@@ -36,6 +36,8 @@ package struct MemberRow: Codable, Hashable, Sendable {
     package var incarnation: UInt64
     /// Since when the node that was asked has had no connection to it; nil: it has one, or does not know.
     package var silentSince: Moment?
+    /// The name of the member through which the node that was asked reaches it. Absent without a detour.
+    package var detourThrough: String?
     /// True if it only votes and takes no mail; otherwise absent.
     package var isWitness: Bool?
     /// Its join port, in the form of `address`.

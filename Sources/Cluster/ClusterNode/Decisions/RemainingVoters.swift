@@ -54,5 +54,5 @@ struct RemainingVoters {
             ?? Self.linkAdvice
     }
 
-    private static let linkAdvice = "first repair the broken link; `chappe status` on each member names it"
+    private static let linkAdvice = "first repair the broken link; `chappe members` on its ends shows it"
 }

@@ -75,6 +75,7 @@ extension ClusterService {
                         : claims[node] ?? member.history.seen[node] ?? 0,
                     silentSince: isSelf || state == .left
                         ? nil : member.linked.silentSince(node).map(Moment.init)))
+            rows[rows.count - 1].detourThrough = member.detours[node].flatMap { names[$0] }
             if member.book.isWitness(node) { rows[rows.count - 1].isWitness = true }
             if let contact, let port = joinPort(of: node) {
                 rows[rows.count - 1].joinAddress = "\(SocketEndpoint(address: contact.address, port: port))"

@@ -53,8 +53,8 @@ extension ClusterService {
                     .critical, "cannot listen at \(deaf)",
                     advice: "find the process that uses the port: `ss -ltnp`"))
         }
-        // The members do not answer an evicted node, so its view of them is out of date.
-        guard !participation.isEvicted else { return problems }
+        // The members do not answer a node that was evicted or has left, so its view of them is out of date.
+        guard !participation.isEvicted, !participation.hasLeft else { return problems }
         let loads = Dictionary(
             await member.driver.all(MemberLoad.self).map { ($0.origin, $0.value) }, uniquingKeysWith: { $1 })
         let names = member.book.names(departed: member.gone)
@@ -204,8 +204,10 @@ extension ClusterService {
         }
         findings.append(
             running > 0
-                ? .init(.ok, "\(running) other members are running")
+                ? .init(.ok, "\(running.counted("other member is", "other members are")) running")
                 : .init(.critical, "no other member is available to accept mail", advice: "`chappe members`"))
-        return await findings + [remainingVoters().finding].compactMap { $0 }
+        let voters = await remainingVoters()
+        let split = voters.leaveObstacle.map { Checkup.Finding(.critical, $0.message, advice: $0.advice) }
+        return findings + [split, voters.finding].compactMap { $0 }
     }
 }

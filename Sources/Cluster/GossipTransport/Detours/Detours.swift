@@ -48,7 +48,6 @@ struct Detours {
     private var clocks: [NodeID: Clock] = [:]
     /// The last frame that has come from each member on a detour.
     private var received: [NodeID: (number: UInt64, sender: FrameHeader)] = [:]
-
     /// When the last bulk frame has come from each member on the direct link.
     private var lastDirect: [NodeID: Uptime] = [:]
 

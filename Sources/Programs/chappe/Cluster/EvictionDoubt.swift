@@ -23,6 +23,10 @@ enum EvictionDoubt {
             let silence = Wording.age(of: since, now: now)
             return "it has been silent for only \(silence), and may be starting again"
         }
+        if row.silentSince != nil, let age = row.load?.ageSeconds, .seconds(age) < silenceLeast {
+            return
+                "its last report is only \(Wording.span(seconds: age)) old, so other members may still reach it"
+        }
         return nil
     }
 

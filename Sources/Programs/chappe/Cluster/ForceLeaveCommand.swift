@@ -51,6 +51,12 @@ struct ForceLeaveCommand: ReportingCommand {
                     "\(row.name) was not evicted: \(doubt). To evict it anyway, add --even-if-alive"))
         }
         for line in Self.warnings(row) { screen.warn(Table.harmless(line)) }
+        for other in list.members where other.detourThrough == row.name {
+            screen.warn(
+                Table.harmless(
+                    "this node reaches \(other.name) through \(row.name), and may lose that contact: first repair the broken link"
+                ))
+        }
         if keyHolder.facts.replaceable?.contains(row.name) == true {
             screen.warn(
                 Table.harmless(

@@ -175,6 +175,9 @@ enum LeavePage {
                 + "start, replace or evict the dead ones"
         }
         guard rest.count == 2 else { return nil }
+        if rest.contains(where: { $0.isWitness == true }) {
+            return "only one member that takes mail remains, so its mail has no second copy"
+        }
         return
             "two members remain, and neither has a majority if the other dies; a witness helps (runbooks/witness.md)"
     }

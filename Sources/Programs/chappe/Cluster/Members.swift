@@ -50,6 +50,7 @@ extension MemberRow {
             words.append("accepts no mail")
         }
         if state == .alive, silentSince != nil { words.append("not connected") }
+        if let detourThrough { words.append("detour through \(detourThrough)") }
         if load?.isDiskFull == true { words.append("its disk is full") }
         if isSelf { words.append("this node") }
         return words.joined(separator: "; ")

@@ -66,13 +66,16 @@ struct LeavingTests {
             ([.alive, .dead], "after"), ([.alive, .alive, .dead], ""),
         ])
     func majority(_ others: [MemberRow.State], _ firstWord: String) {
-        let rows = ([.alive] + others).enumerated().map {
+        var rows = ([.alive] + others).enumerated().map {
             MemberRow(
                 node: "\($0)", name: "mx\($0)", isSelf: $0 == 0, state: $1, address: nil, load: nil,
                 incarnation: 1)
         }
         let warning = LeavePage.warning(about: rows[0], among: rows) ?? ""
         #expect(warning.prefix { $0 != " " } == firstWord)
+        guard firstWord == "two" else { return }
+        rows[1].isWitness = true
+        #expect(LeavePage.warning(about: rows[0], among: rows)?.hasPrefix("only one member") == true)
     }
 
     @Test(

@@ -173,6 +173,7 @@ struct EvictionDoubtTests {
         var what: String
         var state = MemberRow.State.dead
         var silentSeconds: Int64 = 3600
+        var reportAge: Int64?
         /// Further members, and how many of them are silent.
         var others = 0
         var silent = 0
@@ -186,6 +187,7 @@ struct EvictionDoubtTests {
             Case(what: "up", state: .alive, refusal: "it is up (UN)"),
             Case(what: "draining", state: .draining, refusal: "it is up (UD)"),
             Case(what: "just gone", silentSeconds: 12, refusal: "silent for only 12s"),
+            Case(what: "heard through others", reportAge: 7, refusal: "its last report is only 7s old"),
             Case(what: "gone for an hour"), Case(what: "left", state: .left, silentSeconds: 0),
             Case(what: "one of two, the other of which is this node"),
             Case(what: "most of three are silent", others: 1, silent: 1, refusal: "probably cut off itself"),
@@ -197,6 +199,7 @@ struct EvictionDoubtTests {
             two.cluster.with { state in
                 state.list.members[1].state = sample.state
                 state.list.members[1].silentSince = Moment(CommandRun.now - .seconds(sample.silentSeconds))
+                state.list.members[1].load?.ageSeconds = sample.reportAge
                 for number in 0..<sample.others {
                     var row = state.list.members[0]
                     (row.isSelf, row.name, row.node) = (false, "other-\(number)", "\(number)")
