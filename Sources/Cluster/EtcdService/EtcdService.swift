@@ -111,11 +111,15 @@ package final class EtcdService: Sendable {
         return (access, view.trust.hashValue, view.book.generation)
     }
 
-    func livingVoters(_ view: EtcdView, withUnlinked: Bool = false) -> [String: EtcdCard] {
-        let alive = Set(
-            seams.cluster.voters.filter { $0.isAlive || withUnlinked && $0.isUnlinked }.map(\.id.hex))
+    /// Without those on a detour, because the connections to etcd take none.
+    func livingVoters(_ view: EtcdView) -> [String: EtcdCard] {
+        voters(view) { $0.isAlive && !$0.isOnDetour }
+    }
+
+    func voters(_ view: EtcdView, where isMeant: (MemberIdentity) -> Bool) -> [String: EtcdCard] {
+        let ids = Set(seams.cluster.voters.filter(isMeant).map(\.id.hex))
         return view.book.cards.filter {
-            $1.mayVote && $1.generation == view.book.generation && alive.contains($0)
+            $1.mayVote && $1.generation == view.book.generation && ids.contains($0)
         }
     }
 

@@ -213,7 +213,7 @@ struct EtcdSupervisor {
     private mutating func runProbe(_ view: EtcdView, _ calls: EtcdAPI, isSound: Bool) {
         probe.run(
             calls, ownURL: isSound ? view.card.clientURL : nil,
-            voters: service.livingVoters(view, withUnlinked: true), now: now
+            voters: service.voters(view) { $0.isAlive || $0.isUnlinked }, now: now
         ) {
             [service] in service.isStopping
         }
