@@ -257,6 +257,8 @@ def test_the_page_warns_if_a_holder_lacks_a_change(world):
 def test_changes_at_the_same_time_wait_together_for_a_slow_holder(world):
     owner, holder = world.cluster(2)
     sent = queue_copied(world, owner, [holder], 8)
+    for each in sent:
+        await_deferral(owner, each)
     holder.slow_disk(2.5)
     with ThreadPoolExecutor(len(sent)) as pool:
         answers = list(pool.map(lambda each: owner.post(f"messages/{each.id}/hold", {"reason": "scenario"}), sent))
@@ -267,6 +269,7 @@ def test_changes_at_the_same_time_wait_together_for_a_slow_holder(world):
 def test_the_page_warns_of_a_holder_whose_disk_hangs(world):
     owner, holder = world.cluster(2)
     [sent] = queue_copied(world, owner, [holder], 1)
+    await_deferral(owner, sent)
     holder.slow_disk(10 * PATIENCE)
     try:
         answer = owner.post(f"messages/{sent.id}/hold", {"reason": "scenario"})

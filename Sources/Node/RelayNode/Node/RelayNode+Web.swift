@@ -42,8 +42,28 @@ extension RelayNode {
         var tenant: String?
         /// See `Caller.Tenant.since`.
         var since: Moment?
-        /// The calling member can read `ChangeResult.holdersBehind`.
-        var readsHolders: Bool?
+    }
+
+    /// A `MessageChange` between members, with one more field that is no part of the API.
+    struct ChangeCall: Codable, Sendable {
+        private enum CodingKeys: CodingKey { case readsHolders }
+
+        var change: MessageChange
+        /// The caller can read `ChangeResult.holdersBehind`.
+        var readsHolders = true
+
+        init(_ change: MessageChange) { self.change = change }
+
+        init(from decoder: any Decoder) throws {
+            change = try MessageChange(from: decoder)
+            readsHolders = try decoder.container(keyedBy: CodingKeys.self).contains(.readsHolders)
+        }
+
+        func encode(to encoder: any Encoder) throws {
+            try change.encode(to: encoder)
+            var container = encoder.container(keyedBy: CodingKeys.self)
+            try container.encode(true, forKey: .readsHolders)
+        }
     }
 
     /// A member's answer to a change. Release 0.3.0 knows only a flag, so a warning is sent as a list in its place.
@@ -178,9 +198,9 @@ extension RelayNode {
             let change = MessageChange(
                 id: id.description, action: action, reason: try Reason.checked(body.reason),
                 by: request.caller.login ?? request.caller.recordName, tenant: request.caller.tenant?.name,
-                since: request.caller.tenant?.since, readsHolders: true)
+                since: request.caller.tenant?.since)
             let all = await cluster.sharing.askAll(
-                Self.changeCall, change, for: ChangeResult.self, timeout: .seconds(20))
+                Self.changeCall, ChangeCall(change), for: ChangeResult.self, timeout: .seconds(20))
             let behind = all.answers.flatMap { $0.answer.holdersBehind ?? [] }
             return Changed(
                 changed: all.answers.count(where: \.answer.isChanged), unanswered: all.unanswered,
@@ -214,10 +234,10 @@ extension RelayNode {
                 overview.rows.sorted { ($0.rules.count, $0.ready) > ($1.rules.count, $1.ready) }.prefix(200))
             return overview
         }
-        cluster.sharing.answerCaller(Self.changeCall, to: MessageChange.self) {
-            [weak self] change, member -> ChangeResult in
-            var result = try await self?.apply(change, from: member) ?? ChangeResult(isChanged: false)
-            if change.readsHolders != true { result.holdersBehind = nil }
+        cluster.sharing.answerCaller(Self.changeCall, to: ChangeCall.self) {
+            [weak self] call, member -> ChangeResult in
+            var result = try await self?.apply(call.change, from: member) ?? ChangeResult(isChanged: false)
+            if !call.readsHolders { result.holdersBehind = nil }
             return result
         }
     }
