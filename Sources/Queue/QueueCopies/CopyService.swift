@@ -310,9 +310,13 @@ package final class CopyService: Service {
     /// Sends what is waiting now, and reports it to the observers if its holder fails.
     func sendChanges() async {
         let hasChanges: (HolderLink) -> Bool = { $0.hasUnconfirmedChanges && !$0.term.isFailing }
-        await onEachLink(where: hasChanges) { [store] index in
-            for _ in 0...store.link(index, \.later.count) / CopyingStore.jobsPerBatch + 1 {
-                guard await store.step(index) else { return }
+        // † The end of a message waits for the copy of its report, which may go to another holder.
+        let rounds = store.state.withLock(\.blocked.isEmpty) ? 1 : 2
+        for _ in 0..<rounds {
+            await onEachLink(where: hasChanges) { [store] index in
+                for _ in 0...store.link(index, \.later.count) / CopyingStore.jobsPerBatch + 1 {
+                    guard await store.step(index) else { return }
+                }
             }
         }
         await onEachLink(where: \.missesChanges) { [store] in await store.reportLapse($0) }
