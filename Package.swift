@@ -570,7 +570,10 @@ let node: [Target] = [
 let programs: [Target] = [
     program(
         "chapped",
-        on: ["FileInspection", "HostSystem", "NodeConfiguration", "RelayNode", "SmallFiles", arguments]),
+        on: [
+            "Cryptography", "FileInspection", "HostSystem", "NodeConfiguration", "RelayNode", "SmallFiles",
+            arguments,
+        ]),
     // It links each service that has admin operations, so that a service can declare its routes in its own file.
     program(
         "chappe",

@@ -1,4 +1,4 @@
-"""A node that runs out of threads, open files or memory."""
+"""A node that runs out of threads, open files or memory, or exits while a thread works."""
 
 import os
 import resource
@@ -72,3 +72,9 @@ def test_large_mail_waits_for_memory_while_small_and_incoming_mail_passes(world)
     goes_on.set()
     wait_for(lambda: len(world.remote.arrivals(large)) == len(domains), "all large messages")
     assert not node.events(kind="deferral")
+
+
+def test_a_thread_that_uses_openssl_during_the_exit_does_not_crash_the_node(world):
+    node = world.node()
+    node.use_openssl_at_exit()
+    assert node.stop() == 0

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Cryptography
 import FileInspection
 import Glibc
 import HostSystem
@@ -78,6 +79,7 @@ struct Chappe: ParsableCommand {
 
     static func main() {
         InspectionWorker.runIfRequested()
+        OpenSSLLifetime.extendPastExit()
         do {
             var command = try command(for: Array(CommandLine.arguments.dropFirst()))
             try command.run()

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Cryptography
 import Dispatch
 import FileInspection
 import Glibc
@@ -31,6 +32,7 @@ struct Chapped: ParsableCommand {
 
     static func main() {
         InspectionWorker.runIfRequested()
+        OpenSSLLifetime.extendPastExit()
         Signals.ignoreRequests()
         RelayNode.sizeSharedThreads()
         main(nil)

@@ -218,6 +218,8 @@ struct DetourLinkTests {
         }
     }
 
+    private func shutDown(_ nodes: TestNode...) { for node in nodes { node.transport.shutdown() } }
+
     private func openDetour() async {
         one.transport.setDetours(to: [other.id], through: [middle.id])
         await one.events.wait(for: .detour(other.id, through: middle.id))
@@ -240,6 +242,7 @@ struct DetourLinkTests {
         middle.transport.shutdown()
         #expect(one.transport.send([1], to: other.id, on: .bulk))
         await other.events.waitForFrames(frames.count + 1)
+        shutDown(one, other)
     }
 
     @Test("a member that was evicted cannot use a middle that still accepts it")
@@ -250,6 +253,7 @@ struct DetourLinkTests {
         #expect(one.transport.send([1], to: other.id, on: .bulk))
         await one.events.wait(for: .detour(other.id, through: nil))
         #expect(other.events.frames.isEmpty)
+        shutDown(one, other, middle)
     }
 
     @Test("a frame that the seal makes too long is dropped, and ends no link")
@@ -260,5 +264,6 @@ struct DetourLinkTests {
         await other.events.waitForFrames(1)
         #expect(one.transport.statistics.bulk.dropped.tooLong == 1)
         #expect(one.events.count(of: .down(middle.id, .bulk)) == 0)
+        shutDown(one, other, middle)
     }
 }

@@ -1,4 +1,4 @@
-// With LD_PRELOAD, gives a process a wrong clock, a slow disk and no new threads.
+// With LD_PRELOAD, gives a process a wrong clock, a slow disk, no new threads, and work that outlasts `exit`.
 // The file $SCENARIO_FAULTS holds a `struct faults`. A scenario changes it while the process runs.
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 struct faults {
-    int64_t seconds_ahead, sync_milliseconds, refuses_threads;
+    int64_t seconds_ahead, sync_milliseconds, refuses_threads, works_at_exit;
 };
 
 static const struct faults none;
@@ -29,6 +29,13 @@ __attribute__((constructor)) static void begin(void) {
     void *mapped = mmap(NULL, sizeof none, PROT_READ, MAP_SHARED, file, 0);
     if (mapped != MAP_FAILED) faults = mapped;
     close(file);
+}
+
+// This runs after the handlers of `exit`, as a thread can that nobody waits for.
+__attribute__((destructor)) static void end(void) {
+    if (!faults->works_at_exit) return;
+    void *(*fetch)(void *, const char *, const char *) = dlsym(RTLD_DEFAULT, "EVP_MD_fetch");
+    if (fetch && !fetch(NULL, "SHA256", NULL)) abort();
 }
 
 int clock_gettime(clockid_t clock, struct timespec *now) {

@@ -66,7 +66,7 @@ class Node:
         self.etc.mkdir(parents=True)
         self.process = None
         self.memory_limit = None
-        (self.folder / "faults").write_bytes(bytes(24))
+        (self.folder / "faults").write_bytes(bytes(32))
         self.environment = os.environ | {
             "LD_PRELOAD": str(world.path / "preloaded.so"),
             "SCENARIO_PATTERNS": str(world.compiled_patterns),
@@ -206,6 +206,9 @@ class Node:
 
     def refuse_threads(self, is_refusing):
         self.set_fault(2, is_refusing)
+
+    def use_openssl_at_exit(self):
+        self.set_fault(3, True)
 
     def set_fault(self, field, value):
         with open(self.folder / "faults", "r+b") as file:
