@@ -5,7 +5,7 @@ import time
 
 import spaces
 from harness import HOST, wait_for
-from test_copies import await_copies, expect_once, queue_copied
+from test_copies import await_copies, copies, expect_once, queue_copied
 from test_customers import ACME, ANNA, LOGIN, load
 from test_writer import put, writer
 
@@ -101,11 +101,21 @@ def test_mail_reaches_its_only_source_address(world):
 def test_a_firewall_that_rejects_is_no_proof_of_a_death_when_the_detour_ends(world):
     # Only without a take-over by time may the owner go on alone.
     owner, holder, middle = world.cluster(3, etcd=False)
+    queue_copied(world, owner, [holder, middle])
     world.network.block(holder.number, owner.number, refuses=True)
     await_detour(owner, holder)
-    queue_copied(world, owner, [holder, middle])
     middle.kill()
     wait_for(lambda: f"of {owner.name} may be out of date" in holder.run("status").stdout, "the warning")
+
+
+def test_new_copies_avoid_the_detour_and_need_no_release_after_a_crash(world):
+    owner, apart, middle = world.cluster(3, etcd=False)
+    break_link(world, owner, apart)
+    sent = queue_copied(world, owner, [middle], 20)
+    assert not copies(apart)
+    owner.kill()
+    world.evict(owner, middle)
+    expect_once(world, sent, [middle])
 
 
 def test_an_etcd_that_cannot_reach_its_leader_is_not_restarted(world):

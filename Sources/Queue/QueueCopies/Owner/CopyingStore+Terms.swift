@@ -36,11 +36,12 @@ extension CopyingStore {
 
     /// Adds a link for each new member. Returns true if copying begins now; `findBare` must then follow.
     func updateLinks() -> Bool {
-        let others = context.cluster.otherMembers.map(\.id)
+        let others = context.cluster.otherMembers
         let record = LinkRecord(term: newTerm(after: 0), restore: context.restore)
         let term = OwnerTerm(record, isStored: false, restore: context.restore)
         return state.withLock { state in
-            for holder in others where context.isOn && state.link(to: holder) == nil {
+            state.onDetour = Set(others.filter(\.isOnDetour).map(\.id))
+            for holder in others.map(\.id) where context.isOn && state.link(to: holder) == nil {
                 state.links.append(HolderLink(holder: holder, term: term))
                 isAlone.store(false, ordering: .sequentiallyConsistent)
             }

@@ -14,6 +14,8 @@ struct OwnerState {
     var links: [HolderLink] = []
     /// Members that may be about to leave. They get copies only if no other one can.
     var drained: Set<NodeID> = []
+    /// Members behind a broken link. They cannot see this process end, and their copies also load a third member.
+    var onDetour: Set<NodeID> = []
     private(set) var entries: [QueueID: CopyEntry] = [:]
     /// Messages that should have a holder, and have none. Some may be gone.
     var bare: Set<QueueID> = []
@@ -117,9 +119,9 @@ struct OwnerState {
 
     // MARK: Choosing a holder
 
-    /// The best holder is in another zone, is neither drained nor slow, and has the fewest copies. Equal ones take turns.
+    /// The best holder is in another zone, is not drained, slow or on a detour, and has the fewest copies.
     ///
-    /// With `isStrict`, no other is used if a member has another zone.
+    /// Equal ones take turns. With `isStrict`, no holder in the own zone is used if a member has another zone.
     mutating func chooseLink(zone: String, isStrict: Bool, now: Timestamp) -> Int? {
         turn.left -= 1
         if turn.left > 0, now < turn.end, links[turn.link].term.takesCopies(at: now) { return turn.link }
@@ -139,16 +141,19 @@ struct OwnerState {
 
     /// The link to this member, if it is as good a holder as any.
     func goodLink(to member: NodeID?, zone: String, now: Timestamp) -> Int? {
-        guard let member, let link = link(to: member), !drained.contains(member),
+        guard let member, let link = link(to: member), !drained.contains(member), !onDetour.contains(member),
             case let term = links[link].term,
             term.takesCopies(at: now), !term.isSlow(at: now), zone.isEmpty || term.zone != zone
         else { return nil }
         return link
     }
 
-    private func rank(_ index: Int, _ now: Timestamp) -> (Int, Int, Int) {
+    private func rank(_ index: Int, _ now: Timestamp) -> (Int, Int, Int, Int) {
         let link = links[index]
-        return (drained.contains(link.holder) ? 1 : 0, link.term.isSlow(at: now) ? 1 : 0, link.tally.all)
+        return (
+            drained.contains(link.holder) ? 1 : 0, link.term.isSlow(at: now) ? 1 : 0,
+            onDetour.contains(link.holder) ? 1 : 0, link.tally.all
+        )
     }
 
     mutating func start(at link: Int) { turn.link = link }

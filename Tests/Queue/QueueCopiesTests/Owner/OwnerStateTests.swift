@@ -89,6 +89,16 @@ struct OwnerStateTests {
         #expect(state.chooseLink(zone: "west", isStrict: false, now: second(0)) == 1)
     }
 
+    @Test("a member on a detour gets new copies only if the other one is drained or in the own zone")
+    mutating func detour() {
+        state.onDetour = [state.links[1].holder]
+        #expect(state.chooseLink(zone: "", isStrict: false, now: second(0)) == 0)
+        #expect(state.goodLink(to: state.links[1].holder, zone: "", now: second(0)) == nil)
+        #expect(state.chooseLink(zone: "east", isStrict: false, now: second(1)) == 1)
+        state.drained = [state.links[0].holder]
+        #expect(state.chooseLink(zone: "", isStrict: false, now: second(2)) == 1)
+    }
+
     @Test("a comparison sends what differs or is missing, and yields only what the owner does not have")
     mutating func comparison() {
         state.links[0].wasCompared = false
