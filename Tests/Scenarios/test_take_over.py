@@ -294,6 +294,35 @@ def test_a_node_that_was_just_cut_off_releases_nothing(world):
     expect_once(world, [caught], nodes)
 
 
+def test_the_page_bounces_no_mail_that_may_be_taken_over(world):
+    owner, *others = nodes = world.cluster(3)
+    world.await_etcd(nodes)
+    world.mailboxes.defer()
+    await_deferral(owner, message := owner.send())
+    await_copies(owner, others, 1)
+    world.cut(owner)
+    answer = owner.post(f"messages/{message.id}/bounce", {"reason": "scenario"})
+    assert answer["changed"] == 0
+    wait_for(lambda: any(node.metric("chappe_messages_taken_over_total") for node in others), "the take-over")
+    world.heal()
+    world.settle(nodes)
+    expect_once(world, [message], nodes)
+    assert not world.remote.messages
+
+
+def test_a_bounce_waits_for_its_holder_although_another_member_holds_the_report(world):
+    # With a take-over by time, the owner would void the copy instead of warning.
+    owner, *others = world.cluster(3, etcd=False)
+    world.mailboxes.defer()
+    world.remote.defer()
+    await_deferral(owner, message := owner.send())
+    await_copies(owner, others, 1)
+    holder = max(others, key=copies)
+    holder.freeze()
+    answer = owner.post(f"messages/{message.id}/bounce", {"reason": "scenario"})
+    assert (answer["changed"], answer.get("holdersBehind")) == (1, [holder.name])
+
+
 def test_a_recovery_says_why_it_skips_mail_that_may_be_taken_over(world):
     owner, *others = nodes = world.cluster(3)
     world.await_etcd(nodes)

@@ -131,7 +131,7 @@ function outcome(entry, events, isQuarantined) {
 function changes(id, entry) {
   const change = (label, verb, role, explanation, tone) => (!user.tenant || ['retry', 'delete'].includes(verb)) && action(label, role, {explanation, tone, async run({reason}) {
     const result = await post(`messages/${id}/${verb}`, {reason});
-    if (!result.changed) throw new Error('Nothing was changed. The message is being delivered or is gone, or its node is down.');
+    if (!result.changed) throw new Error('Nothing was changed. The message is being delivered or is gone, or its node is down or cut off.');
     return 'Done.' + unconfirmed(result);
   }});
   return [
