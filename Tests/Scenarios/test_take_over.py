@@ -1,6 +1,7 @@
 """Whether the copies of a dead node are delivered or held."""
 
 import signal
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -321,6 +322,21 @@ def test_a_bounce_waits_for_its_holder_although_another_member_holds_the_report(
     holder.freeze()
     answer = owner.post(f"messages/{message.id}/bounce", {"reason": "scenario"})
     assert (answer["changed"], answer.get("holdersBehind")) == (1, [holder.name])
+
+
+def test_a_holder_that_froze_when_the_witness_was_evicted_takes_nothing_over(world):
+    owner, holder = nodes = world.cluster(2)
+    witness = world.witness(owner)
+    world.await_etcd([*nodes, witness])
+    sent = queue_copied(world, owner, [holder])
+    witness.kill()
+    holder.run("force-leave", witness.name, "--reason", "scenario", "--yes", "--even-if-alive")
+    holder.freeze()
+    # An owner that seems alive has 35 seconds.
+    time.sleep(40)
+    holder.thaw()
+    expect_once(world, sent, nodes)
+    assert not holder.metric("chappe_messages_taken_over_total")
 
 
 def test_a_recovery_says_why_it_skips_mail_that_may_be_taken_over(world):

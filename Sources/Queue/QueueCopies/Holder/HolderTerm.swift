@@ -175,6 +175,10 @@ struct HolderTerm: Sendable, Equatable {
     private mutating func judge(
         _ lapses: [Lapse], of count: Int, _ situation: Situation, _ now: Timestamp
     ) -> [Action] {
+        // † The third member is gone, so the owner may have gone on alone. That leaves no verdict, and a vote would succeed.
+        if count == 0, !isAsking, !situation.isTimed, situation.owner != .evicted {
+            freshness?.expire(now: now)
+        }
         if freshness == .interrupted, !isDoubtful, lapses.isEmpty || lapses.count * 2 < count {
             guard count == 0 || isOverdue(situation, now) else { return [] }
             freshness = .behind

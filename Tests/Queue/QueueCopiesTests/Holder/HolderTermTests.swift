@@ -217,6 +217,16 @@ struct HolderTermTests {
     }
 
     @Test(
+        "a holder that has become one of two asks for no verdict under its old terms",
+        arguments: [HolderTerm.Situation.Owner.alive, .silent])
+    func thirdMemberGone(owner: HolderTerm.Situation.Owner) {
+        var holder = Holder(isTimed: true)
+        (holder.request.hasObserver, holder.lapses, holder.situation.isTimed) = (false, [], false)
+        #expect(holder.tick(60, owner: owner) == nil && !holder.term.isAsking)
+        #expect(holder.tick(61, owner: .evicted) == .doubtful)
+    }
+
+    @Test(
         "the term ends if the holder was restored, has another id, has begun to end it, or the owner has left",
         arguments: 0..<4)
     func obsolete(cause: Int) {
