@@ -339,6 +339,20 @@ def test_a_holder_that_froze_when_the_witness_was_evicted_takes_nothing_over(wor
     assert not holder.metric("chappe_messages_taken_over_total")
 
 
+def test_one_of_two_that_wakes_takes_nothing_over_from_an_owner_that_went_on(world):
+    owner, holder = nodes = world.cluster(2, "take-over-after: 5s")
+    sent = queue_copied(world, owner, [holder])
+    holder.freeze()
+    frozen_at = time.monotonic()
+    expect_once(world, sent, [owner])
+    # An owner that seems alive has 35 seconds.
+    time.sleep(max(0, frozen_at + 40 - time.monotonic()))
+    holder.thaw()
+    wait_for(lambda: not copies(holder), "the end of the copies")
+    assert not holder.metric("chappe_messages_taken_over_total")
+    expect_once(world, sent, nodes)
+
+
 def test_a_recovery_says_why_it_skips_mail_that_may_be_taken_over(world):
     owner, *others = nodes = world.cluster(3)
     world.await_etcd(nodes)

@@ -91,6 +91,7 @@ extension Agreement {
         let disk = max(UInt64(clamping: seams.clock().milliseconds), (stored?.voter.disk ?? 0) + 1)
         return VoterRecord(
             cluster: membership.cluster, voter: Voter(node: membership.own, disk: disk), restore: restore,
-            promised: kept?.promised, table: kept?.table)
+            promised: kept?.promised, table: kept?.table,
+            ownRegisters: kept?.voter.node == membership.own ? kept?.ownRegisters ?? [:] : [:])
     }
 }

@@ -25,7 +25,9 @@ extension Agreement {
         for attempt in 0..<Self.attemptsMost where !Task.isCancelled {
             let tally = try await look()
             guard tally.newest != nil else { throw .notReady }
-            if let table = tally.decided, table.stamp == latest?.stamp, table.changed(by: change) == table {
+            if let table = tally.decided, table.stamp == latest?.stamp,
+                table.changed(by: change, after: tally) == table
+            {
                 return table
             }
             do {
@@ -86,7 +88,7 @@ extension Agreement {
 
     func propose(_ change: (inout RegisterTable) -> Void, _ proposal: inout Proposal) async throws(Undecided)
     {
-        var next = proposal.table.changed(by: change)
+        var next = proposal.table.changed(by: change, after: proposal.tally)
         guard next != proposal.table else { return }
         next.stamp.number += 1
         next.stamp.time = UInt64(clamping: seams.clock().milliseconds)
@@ -113,13 +115,18 @@ extension Agreement {
     ) async throws(Undecided) {
         let stored = await ask(.store(table), after: tally)
         guard stored.has(share, of: table, where: { $0.stamp == table.stamp }) else { throw .contended }
+        // † A voter may have changed its own registers before it stored this table. The next attempt includes them.
+        guard stored.answers.allSatisfy({ $1.ownRegisters == tally.answers[$0]?.ownRegisters }) else {
+            throw .contended
+        }
         learn(table, isDecided: true)
     }
 }
 
 extension RegisterTable {
-    func changed(by change: (inout RegisterTable) -> Void) -> RegisterTable {
+    fileprivate func changed(by change: (inout RegisterTable) -> Void, after tally: Tally) -> RegisterTable {
         var table = self
+        for answer in tally.answers.values { table.adopt(answer.ownRegisters) }
         change(&table)
         return table
     }

@@ -29,6 +29,28 @@ extension NumberedFields {
         let voters = Set(list(field).compactMap(Voter.init(octets:)))
         return voters.count == list(field).count ? voters : nil
     }
+
+    fileprivate func registers(_ field: UInt8) -> [String: Register]? {
+        var registers: [String: Register] = [:]
+        for octets in list(field) {
+            guard let entry = NumberedFields(octets) else { return nil }
+            let name = String(decoding: entry.octets(1), as: UTF8.self)
+            registers[name] = Register(epoch: entry.counter(2), value: entry.octets(3))
+        }
+        return registers
+    }
+}
+
+extension FieldWriter {
+    fileprivate mutating func registers(_ field: UInt8, _ registers: [String: Register]) {
+        for (name, register) in registers.sorted(by: { $0.key < $1.key }) {
+            var entry = FieldWriter()
+            entry.bytes(1, name.utf8)
+            entry.number(2, register.epoch)
+            entry.bytes(3, register.value)
+            element(field, entry.octets)
+        }
+    }
 }
 
 extension Voter: FieldCoded {
@@ -71,14 +93,11 @@ extension Stamp: FieldCoded {
 extension RegisterTable: FieldCoded {
     init?(_ fields: NumberedFields) {
         guard let stamp = Stamp(fields), let voters = fields.voters(7), !voters.isEmpty,
-            let former = fields.voters(8)
+            let former = fields.voters(8), let registers = fields.registers(9)
         else { return nil }
-        self.init(stamp: stamp, isInEtcd: fields[6] != 0, voters: voters, formerVoters: former)
-        for octets in fields.list(9) {
-            guard let entry = NumberedFields(octets) else { return nil }
-            let name = String(decoding: entry.octets(1), as: UTF8.self)
-            registers[name] = Register(epoch: entry.counter(2), value: entry.octets(3))
-        }
+        self.init(
+            stamp: stamp, isInEtcd: fields[6] != 0, voters: voters, formerVoters: former, registers: registers
+        )
     }
 
     func write(to writer: inout FieldWriter) {
@@ -86,13 +105,7 @@ extension RegisterTable: FieldCoded {
         writer.number(6, isInEtcd ? 1 : 0)
         for voter in voters.sorted() { writer.element(7, voter.octets) }
         for voter in formerVoters.sorted() { writer.element(8, voter.octets) }
-        for (name, register) in registers.sorted(by: { $0.key < $1.key }) {
-            var entry = FieldWriter()
-            entry.bytes(1, name.utf8)
-            entry.number(2, register.epoch)
-            entry.bytes(3, register.value)
-            writer.element(9, entry.octets)
-        }
+        writer.registers(9, registers)
     }
 }
 
@@ -128,9 +141,11 @@ extension VoterRequest: FieldCoded {
 
 extension VoterAnswer: FieldCoded {
     init?(_ fields: NumberedFields) {
+        guard let own = fields.registers(5) else { return nil }
         self.init(
             disk: fields.counter(1), promised: Ballot(octets: fields.octets(2)),
-            stamp: Stamp(octets: fields.octets(3)), table: RegisterTable(octets: fields.octets(4)))
+            stamp: Stamp(octets: fields.octets(3)), table: RegisterTable(octets: fields.octets(4)),
+            ownRegisters: own)
         guard disk > 0, table != nil || fields.octets(4).isEmpty else { return nil }
     }
 
@@ -139,15 +154,17 @@ extension VoterAnswer: FieldCoded {
         writer.bytes(2, promised?.octets ?? [])
         writer.bytes(3, stamp?.octets ?? [])
         writer.bytes(4, table?.octets ?? [])
+        writer.registers(5, ownRegisters)
     }
 }
 
 extension VoterRecord: FieldCoded {
     init?(_ fields: NumberedFields) {
-        guard let voter = Voter(fields) else { return nil }
+        guard let voter = Voter(fields), let own = fields.registers(7) else { return nil }
         self.init(
             cluster: fields.text(3), voter: voter, restore: fields[4],
-            promised: Ballot(octets: fields.octets(5)), table: RegisterTable(octets: fields.octets(6)))
+            promised: Ballot(octets: fields.octets(5)), table: RegisterTable(octets: fields.octets(6)),
+            ownRegisters: own)
         guard table != nil || fields.octets(6).isEmpty else { return nil }
     }
 
@@ -157,5 +174,6 @@ extension VoterRecord: FieldCoded {
         writer.number(4, restore)
         writer.bytes(5, promised?.octets ?? [])
         writer.bytes(6, table?.octets ?? [])
+        writer.registers(7, ownRegisters)
     }
 }

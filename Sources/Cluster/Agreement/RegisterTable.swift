@@ -47,4 +47,9 @@ struct RegisterTable: Sendable, Equatable {
     mutating func set(_ name: String, to value: [UInt8]) {
         registers[name] = Register(epoch: self[name].epoch + 1, value: value)
     }
+
+    /// Copies the own registers of a voter, unless the table has newer values.
+    mutating func adopt(_ own: [String: Register]) {
+        registers.merge(own) { $0.epoch < $1.epoch ? $1 : $0 }
+    }
 }

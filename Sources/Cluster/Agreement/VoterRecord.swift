@@ -14,6 +14,7 @@ struct VoterAnswer: Sendable, Equatable {
     var promised: Ballot?
     var stamp: Stamp?
     var table: RegisterTable?
+    var ownRegisters: [String: Register] = [:]
 }
 
 /// What a voter has on its disk: the acceptor of Paxos. A change is synced before the answer leaves.
@@ -24,6 +25,8 @@ struct VoterRecord: Sendable, Equatable {
     var restore: UInt64
     var promised: Ballot?
     var table: RegisterTable?
+    /// Registers that only this voter writes, without a decision. Each decision in which it takes part copies them.
+    var ownRegisters: [String: Register] = [:]
 
     mutating func handle(_ request: VoterRequest) -> VoterAnswer {
         var sent: RegisterTable?
@@ -37,7 +40,9 @@ struct VoterRecord: Sendable, Equatable {
             (promised, table) = (new.stamp.ballot, new)
         case .decided: break
         }
-        return VoterAnswer(disk: voter.disk, promised: promised, stamp: table?.stamp, table: sent)
+        return VoterAnswer(
+            disk: voter.disk, promised: promised, stamp: table?.stamp, table: sent, ownRegisters: ownRegisters
+        )
     }
 }
 

@@ -10,6 +10,7 @@ func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     }
     check(VoterRequest.self)
     check(VoterAnswer.self)
+    check(VoterRecord.self)
     check(RegisterTable.self)
     check(TermVerdict.self)
     check(Holding.self)

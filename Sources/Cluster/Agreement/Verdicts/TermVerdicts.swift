@@ -41,17 +41,27 @@ package final class TermVerdicts: Service {
             defer { unregistered.subtract(1, ordering: .sequentiallyConsistent) }
             if agreement.latest == nil { return try await askInOldWay() }
         }
-        var verdict = wish
-        if needsOldWay(wish.term, parties) { verdict.isTakenOver = try await askInOldWay() }
         do throws(Undecided) {
+            var verdict = wish
+            if needsOldWay(wish.term, parties) { verdict.isTakenOver = try await askInOldWay() }
             let table = try await agreement.decide { [verdict] in $0.merge(verdict, into: parties.verdictName)
             }
-            return table.verdict(parties.verdictName)?.takesOver(wish.term) ?? false
+            return table.takesOver(wish.term, parties)
         } catch {
-            // † The caller may go on alone, but not against a verdict from the time of a third member.
-            let stored = wish.merged(with: agreement.latest?.verdict(parties.verdictName))
-            guard error == .alone, stored.takesOver(wish.term) != wish.isTakenOver else { throw error }
+            guard error == .alone else { throw error }
+            // An owner does not go on alone with a term that etcd protects.
+            let table = try await wish.isTakenOver || usesEtcd ? agreement.latest : voidAlone(wish, parties)
+            // † The caller may go on alone, but not against a stored verdict.
+            let stored = wish.merged(with: table?.verdict(between: parties))
+            guard stored.takesOver(wish.term) != wish.isTakenOver else { throw error }
             return !wish.isTakenOver
+        }
+    }
+
+    /// † Without this record, a holder that returns would win the vote with the owner's help, and repeat its mail.
+    private func voidAlone(_ wish: TermVerdict, _ parties: Parties) async throws(Undecided) -> RegisterTable {
+        try await agreement.changeOwn(parties.loneVoidName) { table in
+            if !table.takesOver(wish.term, parties) { table.merge(wish, into: parties.loneVoidName) }
         }
     }
 
@@ -117,6 +127,16 @@ package final class TermVerdicts: Service {
 
 extension RegisterTable {
     fileprivate func verdict(_ name: String) -> TermVerdict? { TermVerdict(octets: self[name].value) }
+
+    /// The newest verdict. If the owner has voided the same term alone, it did so before it stored the other verdict.
+    fileprivate func verdict(between parties: Parties) -> TermVerdict? {
+        let lone = verdict(parties.loneVoidName)
+        return verdict(parties.verdictName)?.merged(with: lone) ?? lone
+    }
+
+    fileprivate func takesOver(_ term: UInt64, _ parties: Parties) -> Bool {
+        verdict(between: parties)?.takesOver(term) ?? false
+    }
 
     fileprivate mutating func merge(_ wish: TermVerdict, into name: String) {
         if case let new = wish.merged(with: verdict(name)), new != verdict(name) { set(name, to: new.octets) }

@@ -175,7 +175,7 @@ struct HolderTerm: Sendable, Equatable {
     private mutating func judge(
         _ lapses: [Lapse], of count: Int, _ situation: Situation, _ now: Timestamp
     ) -> [Action] {
-        // † The third member is gone, so the owner may have gone on alone. That leaves no verdict, and a vote would succeed.
+        // † The third member is gone, so the owner may have gone on alone. Only the owner has a record of that.
         if count == 0, !isAsking, !situation.isTimed, situation.owner != .evicted {
             freshness?.expire(now: now)
         }

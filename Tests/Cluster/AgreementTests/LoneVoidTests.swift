@@ -1,0 +1,96 @@
+import ClusterInterface
+import MailValues
+import Synchronization
+import TestSupport
+import Testing
+
+@testable import Agreement
+
+@Suite("An owner that is one of two voids a term alone")
+struct LoneVoidTests {
+    /// Member 0 is the owner, and member 1 the holder.
+    private struct Pair: Sendable {
+        let all: Assembly
+
+        init() async throws {
+            all = try await Assembly(2)
+            for index in 0..<2 { try await verdicts(index).step() }
+        }
+
+        func verdicts(_ index: Int) throws -> TermVerdicts {
+            try TermVerdicts(all[index], store: all.stores[index])
+        }
+
+        func holderHas(_ term: UInt64, asker: Int, usesEtcd: Bool = false) async throws -> Bool {
+            let wish = TermVerdict(term: term, isTakenOver: asker == 1)
+            return try await verdicts(asker).decide(wish, about: all.id(1 - asker), usesEtcd: usesEtcd)
+        }
+
+        /// Returns whether the owner goes on alone.
+        func void(_ term: UInt64, usesEtcd: Bool = false) async -> Bool {
+            all.connect(0)
+            defer { all.connect(0, 1) }
+            do { _ = try await holderHas(term, asker: 0, usesEtcd: usesEtcd) } catch {
+                return error as? Undecided == .alone
+            }
+            return false
+        }
+    }
+
+    @Test("the holder that returns does not get that term, but can get the next", arguments: [false, true])
+    func holderReturns(ownerRestarts: Bool) async throws {
+        let pair = try await Pair()
+        #expect(await pair.void(5))
+        if ownerRestarts { try pair.all.start(0) }
+        #expect(try await !pair.holderHas(5, asker: 1))
+        #expect(try await pair.holderHas(6, asker: 1))
+    }
+
+    @Test("after any decision, the void outlasts the owner's eviction")
+    func eviction() async throws {
+        let pair = try await Pair()
+        #expect(await pair.void(5))
+        #expect(await pair.all.take(by: 1) == 1)
+        pair.all.connect(1)
+        pair.all.evict(0)
+        #expect(try await !pair.holderHas(5, asker: 1))
+    }
+
+    @Test(
+        "wherever the void interrupts the holder's vote, exactly one of them gets the term", arguments: 0..<5)
+    func duringVote(callsBefore: Int) async throws {
+        let pair = try await Pair()
+        let calls = Atomic(0)
+        let ownerGoesOn = Mutex<Bool?>(nil)
+        pair.all.cluster[0].answer(Agreement.call) { octets, caller async throws(CallFailure) in
+            if caller.id == pair.all.id(1), calls.add(1, ordering: .relaxed).oldValue == callsBefore {
+                let result = await pair.void(5)
+                ownerGoesOn.withLock { $0 = result }
+            }
+            guard let request = VoterRequest(octets: octets),
+                let answer = try? await pair.all[0].answer(request)
+            else { throw CallFailure("no answer") }
+            return answer.octets
+        }
+        // The holder's calls to itself can fail while the owner is alone.
+        let first = try? await pair.holderHas(5, asker: 1)
+        let holderHasTerm = try await pair.holderHas(5, asker: 1)
+        #expect(first ?? holderHasTerm == holderHasTerm)
+        #expect(ownerGoesOn.withLock { $0 } == !holderHasTerm)
+    }
+
+    @Test("a take-over that the owner has stored stays")
+    func takeOverFirst() async throws {
+        let pair = try await Pair()
+        #expect(try await pair.holderHas(5, asker: 1))
+        #expect(await !pair.void(5))
+        #expect(try await pair.holderHas(5, asker: 1))
+    }
+
+    @Test("the owner voids no term that etcd protects")
+    func termWithEtcd() async throws {
+        let pair = try await Pair()
+        _ = await pair.void(5, usesEtcd: true)
+        #expect(try await pair.holderHas(5, asker: 1))
+    }
+}
