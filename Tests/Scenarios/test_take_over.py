@@ -330,7 +330,7 @@ def test_a_holder_that_froze_when_the_witness_was_evicted_takes_nothing_over(wor
     world.await_etcd([*nodes, witness])
     sent = queue_copied(world, owner, [holder])
     witness.kill()
-    holder.run("force-leave", witness.name, "--reason", "scenario", "--yes", "--even-if-alive")
+    holder.must("force-leave", witness.name, "--reason", "scenario", "--yes", "--even-if-alive")
     holder.freeze()
     # An owner that seems alive has 35 seconds.
     time.sleep(40)
@@ -339,7 +339,8 @@ def test_a_holder_that_froze_when_the_witness_was_evicted_takes_nothing_over(wor
     assert not holder.metric("chappe_messages_taken_over_total")
 
 
-def test_one_of_two_that_wakes_takes_nothing_over_from_an_owner_that_went_on(world):
+@pytest.mark.parametrize("first_vote_fails", [False, True])
+def test_one_of_two_that_wakes_takes_nothing_over_from_an_owner_that_went_on(world, first_vote_fails):
     owner, holder = nodes = world.cluster(2, "take-over-after: 5s")
     sent = queue_copied(world, owner, [holder])
     holder.freeze()
@@ -347,7 +348,13 @@ def test_one_of_two_that_wakes_takes_nothing_over_from_an_owner_that_went_on(wor
     expect_once(world, sent, [owner])
     # An owner that seems alive has 35 seconds.
     time.sleep(max(0, frozen_at + 40 - time.monotonic()))
+    if first_vote_fails:
+        owner.freeze()
     holder.thaw()
+    if first_vote_fails:
+        # A vote waits one second for an answer.
+        time.sleep(1.5)
+        owner.thaw()
     wait_for(lambda: not copies(holder), "the end of the copies")
     assert not holder.metric("chappe_messages_taken_over_total")
     expect_once(world, sent, nodes)

@@ -8,6 +8,8 @@ import Testing
 
 @Suite("An owner that is one of two voids a term alone")
 struct LoneVoidTests {
+    enum Owner: CaseIterable { case runs, restarts, isRepaired }
+
     /// Member 0 is the owner, and member 1 the holder.
     private struct Pair: Sendable {
         let all: Assembly
@@ -26,7 +28,7 @@ struct LoneVoidTests {
             return try await verdicts(asker).decide(wish, about: all.id(1 - asker), usesEtcd: usesEtcd)
         }
 
-        /// Returns whether the owner goes on alone.
+        /// Returns whether the owner is told that it is alone.
         func void(_ term: UInt64, usesEtcd: Bool = false) async -> Bool {
             all.connect(0)
             defer { all.connect(0, 1) }
@@ -37,11 +39,11 @@ struct LoneVoidTests {
         }
     }
 
-    @Test("the holder that returns does not get that term, but can get the next", arguments: [false, true])
-    func holderReturns(ownerRestarts: Bool) async throws {
+    @Test("the holder that returns does not get that term, but can get the next", arguments: Owner.allCases)
+    func holderReturns(owner: Owner) async throws {
         let pair = try await Pair()
         #expect(await pair.void(5))
-        if ownerRestarts { try pair.all.start(0) }
+        if owner != .runs { try pair.all.start(0, restore: owner == .isRepaired ? 1 : 0) }
         #expect(try await !pair.holderHas(5, asker: 1))
         #expect(try await pair.holderHas(6, asker: 1))
     }
@@ -90,7 +92,7 @@ struct LoneVoidTests {
     @Test("the owner voids no term that etcd protects")
     func termWithEtcd() async throws {
         let pair = try await Pair()
-        _ = await pair.void(5, usesEtcd: true)
+        #expect(await pair.void(5, usesEtcd: true))
         #expect(try await pair.holderHas(5, asker: 1))
     }
 }

@@ -1,7 +1,7 @@
 import MailValues
 import ReplicatedFacts
 
-/// How a term of copies has ended. The first verdict about a term is final.
+/// How a term of copies has ended. A verdict is final once the owner or the holder has acted on it.
 package struct TermVerdict: Sendable, Equatable {
     package var term: UInt64
     /// Otherwise the owner has voided the term.

@@ -58,7 +58,7 @@ package final class TermVerdicts: Service {
         }
     }
 
-    /// † Without this record, a holder that returns would win the vote with the owner's help, and repeat its mail.
+    /// † Without this record, a holder that returns would win the vote with the owner's help, and repeat deliveries.
     private func voidAlone(_ wish: TermVerdict, _ parties: Parties) async throws(Undecided) -> RegisterTable {
         try await agreement.changeOwn(parties.loneVoidName) { table in
             if !table.takesOver(wish.term, parties) { table.merge(wish, into: parties.loneVoidName) }
@@ -128,7 +128,7 @@ package final class TermVerdicts: Service {
 extension RegisterTable {
     fileprivate func verdict(_ name: String) -> TermVerdict? { TermVerdict(octets: self[name].value) }
 
-    /// The newest verdict. If the owner has voided the same term alone, it did so before it stored the other verdict.
+    /// The newest verdict. Within one term the lone void wins, because an owner that has stored a take-over makes none.
     fileprivate func verdict(between parties: Parties) -> TermVerdict? {
         let lone = verdict(parties.loneVoidName)
         return verdict(parties.verdictName)?.merged(with: lone) ?? lone

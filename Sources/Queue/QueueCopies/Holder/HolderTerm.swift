@@ -83,6 +83,8 @@ struct HolderTerm: Sendable, Equatable {
     static let verdictPatience = Duration.seconds(30)
     /// A wait for the other members is reported only after this time.
     static let verdictTimeUsual = Duration.seconds(5)
+    /// One of two repeats its vote for this time before it takes over alone from an owner that seems alive.
+    static let reconnectTime = Duration.seconds(5)
     /// An evicted owner that is running learns of its eviction within this time.
     static let evictionTime = Duration.seconds(5)
 
@@ -97,6 +99,8 @@ struct HolderTerm: Sendable, Equatable {
     private var hasObserved = false
     /// Is set at the first question after an eviction. The members often cannot answer that one, because they reconnect.
     private var givesUpAt = Timestamp.forever
+    /// Since then, the owner has seemed alive but has answered no vote.
+    private var aloneSince = Timestamp.forever
 
     /// - Parameter parkedFor: A promise that the record may lack; see `ParkNote`.
     init(_ record: PairRecord, parkedFor: Duration = .zero, now: Timestamp) {
@@ -119,7 +123,7 @@ struct HolderTerm: Sendable, Equatable {
             return storing(record.renewed(by: request, parkedFor: parkedFor))
         case (_, .answering(let request)):
             promisedAt = request.reliesOnPark ? max(promisedAt, now) : now
-            answeredAt = now
+            (answeredAt, aloneSince) = (now, .forever)
             // The owner cannot call again while it waits for a slow write.
             if case .current(let until) = freshness {
                 let next = Freshness.deadline(after: request, at: now)
@@ -210,9 +214,14 @@ struct HolderTerm: Sendable, Equatable {
         case .undecided:
             return isOverdue(situation, now) ? takeOver(isBehind: !situation.isReleased, missed) : []
         case .alone where !situation.isTimed && situation.owner != .evicted:
-            // The terms are from the time of a third member. Now the owner may go on alone.
+            // The take-over by time is from the time of a third member. Now the owner may go on alone.
             freshness?.expire(now: now)
             return storing(record)
+        case .alone where situation.owner == .alive:
+            // † After a freeze, the first vote can fail because the link is not up yet. The owner may have voided the term.
+            aloneSince = min(aloneSince, now)
+            if now < aloneSince + Self.reconnectTime { return [] }
+            fallthrough
         case .takenOver, .alone: return takeOver(isBehind: isDoubtful && !situation.isReleased, missed)
         }
     }

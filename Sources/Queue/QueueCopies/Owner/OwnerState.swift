@@ -121,7 +121,7 @@ struct OwnerState {
 
     /// The best holder is in another zone, is not drained, slow or on a detour, and has the fewest copies.
     ///
-    /// Equal ones take turns. With `isStrict`, no holder in the own zone is used if a member has another zone.
+    /// Equal ones take turns. With `isStrict`, no holder in the owner's zone is used if a member has another zone.
     mutating func chooseLink(zone: String, isStrict: Bool, now: Timestamp) -> Int? {
         turn.left -= 1
         if turn.left > 0, now < turn.end, links[turn.link].term.takesCopies(at: now) { return turn.link }

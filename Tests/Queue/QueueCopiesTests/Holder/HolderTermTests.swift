@@ -217,7 +217,20 @@ struct HolderTermTests {
     }
 
     @Test(
-        "a holder that has become one of two asks for no verdict under its old terms",
+        "one of two repeats its vote before it takes over from an owner that seems alive",
+        arguments: [true, false])
+    func aloneAfterFreeze(ownerAnswers: Bool) {
+        var holder = Holder(isTimed: true, hasObserver: false)
+        holder.verdict = .alone
+        #expect(holder.tick(60, owner: .alive) == nil && holder.tick(64, owner: .alive) == nil)
+        if ownerAnswers { holder.verdict = .void }
+        #expect(
+            holder.at(65, .tick(holder.situation)).last
+                == (ownerAnswers ? .end(byVerdict: true) : .announceTakeOver))
+    }
+
+    @Test(
+        "a holder that has become one of two does not use the earlier take-over by time",
         arguments: [HolderTerm.Situation.Owner.alive, .silent])
     func thirdMemberGone(owner: HolderTerm.Situation.Owner) {
         var holder = Holder(isTimed: true)

@@ -89,7 +89,7 @@ struct OwnerStateTests {
         #expect(state.chooseLink(zone: "west", isStrict: false, now: second(0)) == 1)
     }
 
-    @Test("a member on a detour gets new copies only if the other one is drained or in the own zone")
+    @Test("a member on a detour gets new copies if the other one is drained or in the owner's zone")
     mutating func detour() {
         state.onDetour = [state.links[1].holder]
         #expect(state.chooseLink(zone: "", isStrict: false, now: second(0)) == 0)
