@@ -4,7 +4,7 @@ import re
 import time
 
 import spaces
-from harness import HOST, wait_for
+from harness import HOST, store, wait_for
 from test_copies import await_copies, copies, expect_once, queue_copied
 from test_customers import ACME, ANNA, LOGIN, load
 from test_writer import put, writer
@@ -153,8 +153,10 @@ def test_explain_does_not_deny_mail_on_a_member_that_cannot_be_reached(world):
     world.mailboxes.defer()
     sent = owner.send()
     await_copies(owner, [apart], 1)
+    # The history is copied up to half a second after the message.
+    wait_for(lambda: any(b'"reception"' in value and sent.id.encode() in value for _, _, value in store.records(apart)), "the copied history")
     world.sever(owner, apart)
-    wait_for(lambda: "a member that has answered" in apart.run("explain", sent.id).stdout, "the copied history")
+    wait_for(lambda: "a member that has answered" in apart.run("explain", sent.id).stdout, "the answer without the owner")
 
 
 def test_only_the_member_in_the_middle_must_stay(world):
