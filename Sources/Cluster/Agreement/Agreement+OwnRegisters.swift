@@ -6,7 +6,7 @@ import Timers
 extension Agreement {
     /// Changes a register that only this node writes. Returns the newest table with that change, which is not decided.
     ///
-    /// † This voter stores no table meanwhile. So either `change` sees a table, or its proposer sees the change.
+    /// † Tables and this change are stored in turn. `change` sees each earlier table, and the proposer of a later one sees the change.
     func changeOwn(
         _ name: String, _ change: @escaping @Sendable (inout RegisterTable) -> Void
     ) async throws(Undecided) -> RegisterTable {

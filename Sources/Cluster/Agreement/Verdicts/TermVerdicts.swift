@@ -128,7 +128,7 @@ package final class TermVerdicts: Service {
 extension RegisterTable {
     fileprivate func verdict(_ name: String) -> TermVerdict? { TermVerdict(octets: self[name].value) }
 
-    /// The newest verdict. Within one term the lone void wins, because an owner that has stored a take-over makes none.
+    /// The newest verdict. For the same term, the owner's own register wins: the owner writes it only before it stores a take-over.
     fileprivate func verdict(between parties: Parties) -> TermVerdict? {
         let lone = verdict(parties.loneVoidName)
         return verdict(parties.verdictName)?.merged(with: lone) ?? lone

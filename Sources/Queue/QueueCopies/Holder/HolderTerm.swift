@@ -99,7 +99,7 @@ struct HolderTerm: Sendable, Equatable {
     private var hasObserved = false
     /// Is set at the first question after an eviction. The members often cannot answer that one, because they reconnect.
     private var givesUpAt = Timestamp.forever
-    /// Since then, the owner has seemed alive but has answered no vote.
+    /// The first vote that the owner did not answer although it seemed alive. A call of the owner resets it.
     private var aloneSince = Timestamp.forever
 
     /// - Parameter parkedFor: A promise that the record may lack; see `ParkNote`.
@@ -214,7 +214,7 @@ struct HolderTerm: Sendable, Equatable {
         case .undecided:
             return isOverdue(situation, now) ? takeOver(isBehind: !situation.isReleased, missed) : []
         case .alone where !situation.isTimed && situation.owner != .evicted:
-            // The take-over by time is from the time of a third member. Now the owner may go on alone.
+            // The take-over by time was agreed while there was a third member. Now the owner may go on alone.
             freshness?.expire(now: now)
             return storing(record)
         case .alone where situation.owner == .alive:
