@@ -48,6 +48,15 @@ struct LoneVoidTests {
         #expect(try await pair.holderHas(6, asker: 1))
     }
 
+    @Test("a node with a new id does not pass on the voids in its store")
+    func newID() async throws {
+        let pair = try await Pair()
+        #expect(await pair.void(5))
+        #expect(try await pair.all[0].answer(.look(having: nil)).ownRegisters.count == 1)
+        try pair.all.start(1, on: pair.all.stores[0])
+        #expect(try await pair.all[1].answer(.look(having: nil)).ownRegisters.isEmpty)
+    }
+
     @Test("after any decision, the void outlasts the owner's eviction")
     func eviction() async throws {
         let pair = try await Pair()
