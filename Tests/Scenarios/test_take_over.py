@@ -476,6 +476,36 @@ def test_the_mail_of_an_owner_that_worked_on_behind_a_cut_is_held(world):
     assert [len(world.mailboxes.arrivals(each)) for each in [stopped, *sent]] == [0] + [1] * len(sent)
 
 
+def test_the_quarantine_marks_a_doubtful_copy(world):
+    owner, holder = world.cluster(2, SETTINGS | {"filter": {"mode": "on", "hard-reasons": {"test": "quarantine"}}})
+    load(owner, [*ACME[:2], ACME[2] | {"role": "administrator"}])
+    doubtful, other = (owner.send_until_final(ANNA, body=GTUBE) for _ in range(2))
+    await_copies(owner, [holder], 2)
+    certain = holder.send_until_final(ANNA, body=GTUBE)
+    cut_off(world, owner, holder)
+    owner.wipe()
+    world.heal()
+    force_leave(owner, holder)
+    marks = {doubtful.id: "take-over", other.id: "take-over", certain.id: None}
+    wait_for(lambda: {each["id"]: each.get("heldBy") for each in holder.get("quarantine")["entries"]} == marks, "the take-over")
+    assert holder.must("quarantine", "ls").count("held by take-over") == 2
+    warning = "may have been released or deleted already"
+    assert [warning in holder.must("quarantine", "show", each.id) for each in (doubtful, certain)] == [True, False]
+
+    page = Page(world, holder)
+    page.open(SITE)
+    page.log_in(*LOGIN)
+    page.open(f"{SITE}/#/quarantined?id={doubtful.id}")
+    page.look("doubtful-message", warning)
+    page.open(f"{SITE}/#/quarantine")
+    page.look("doubtful-quarantine", "Select all")
+    assert page.text().count("held by take-over") == 2
+    page.click("label.check", "Select all")
+    page.ask("Release selected")
+    assert not page.save(reason="scenario")
+    page.look("doubtful-release", "3 messages released. 2 still held in the queue.")
+
+
 def test_a_firewall_that_rejects_is_no_proof_of_a_death(world):
     owner, holder = world.cluster(2)
     queue_copied(world, owner, [holder])

@@ -150,6 +150,7 @@ package final class LocalQuarantine: Sendable {
             findings: record.findings, isAdministratorOnly: record.isAdministratorOnly,
             tenant: envelope.keeper.tenant, aliases: aliases.isEmpty ? nil : aliases,
             forwards: forwards.isEmpty ? nil : forwards,
-            isStoppedForward: record.forward == .stopped ? true : nil)
+            isStoppedForward: record.forward == .stopped ? true : nil,
+            heldBy: envelope.holds.first(where: \.isByRecovery)?.by)
     }
 }

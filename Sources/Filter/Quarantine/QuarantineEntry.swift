@@ -27,6 +27,8 @@ package struct QuarantineEntry: Codable, Sendable {
     package var forwards: [String]?
     /// True if the message is here only because it would be forwarded to the outside.
     package var isStoppedForward: Bool?
+    /// The recovery that holds the message, such as `restore`. It may have been released before, so the hold outlasts a release.
+    package var heldBy: String?
 }
 
 /// A member that did not answer, or that could not do what was asked.

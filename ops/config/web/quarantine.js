@@ -39,8 +39,8 @@ function selection() {
     async run({reason}) {
       const ids = chosen(), results = [];
       for (let start = 0; start < ids.length; start += 20) results.push(...(await post(`quarantine/${verb}`, {ids: ids.slice(start, start + 20), reason})).results);
-      const changed = results.filter(result => !result.problem).length;
-      return `${plural(changed, 'message')} ${done}.${changed < ids.length ? ` ${ids.length - changed} not: dangerous, gone, or on a node that is down.` : ''}${unconfirmed(...results)}`;
+      const changed = results.filter(result => !result.problem).length, held = results.filter(result => result.heldBy).length;
+      return `${plural(changed, 'message')} ${done}.${held ? ` ${held} still held in the queue.` : ''}${changed < ids.length ? ` ${ids.length - changed} not: dangerous, gone, or on a node that is down.` : ''}${unconfirmed(...results)}`;
     },
   });
   return h('div', {class: 'row'}, h('label', {class: 'check'}, h('input', {type: 'checkbox', onchange(event) { for (const box of boxes()) box.checked = event.target.checked; }}), 'Select all'),
@@ -48,7 +48,7 @@ function selection() {
     all('Delete selected', 'delete', 'administrator', 'deleted', 'Deletes the messages and tells nobody.', 'danger'));
 }
 
-const reason = entry => [entry.isAdministratorOnly && [badge('dangerous', 'bad'), ' '], text(entry.reason)];
+const reason = entry => [entry.isAdministratorOnly && [badge('dangerous', 'bad'), ' '], entry.heldBy && [badge(`held by ${entry.heldBy}`, 'warn'), ' '], text(entry.reason)];
 
 const findings = entry => h('div', {class: 'soft'}, text(entry.findings.slice(0, 3).map(line => line.split(':')[0]).join(', ')));
 
@@ -89,6 +89,7 @@ export function quarantined({id}) {
         ['From', text(entry.author, 200)], ['Envelope sender', sender(entry.sender)], ['To', text(entry.recipients.join(', '), 600)], ['Reason', reason(entry)],
         ['Received', [time(entry.receivedAt), ' on ', text(entry.node), '; ', h('a', {href: link('message', {id: entry.id})}, 'time line')]], ['Kept until', time(entry.expires)],
       ]),
+      entry.heldBy && h('p', {}, 'It may have been released or deleted already. A release moves it to the queue, where it stays held.'),
       h('div', {class: 'row'}, release(entry, then), teaching(entry.id), senderEntries(address(entry), entry.tenant),
         change('Delete', 'delete', 'administrator', entry, {then, tone: 'danger', explanation: 'Deletes the message and tells nobody. This cannot be undone, unless the message is on another node.'})),
     ]),

@@ -50,6 +50,10 @@ struct QuarantineCommand: ParsableCommand {
             ]
             var table = Table([("", .left), ("", .left)])
             for (name, value) in rows { table.add([name, value]) }
+            if let owner = entry.heldBy {
+                table.add(["held by", "\(owner): it may have been released or deleted already"])
+                table.add(["", "a release moves it to the queue, where this hold stays"])
+            }
             try screen.answer(
                 form, entry, brief: [Table.harmless(entry.id)], page: table.lines(withHeaders: false))
             return .ok
@@ -117,7 +121,7 @@ struct QuarantineCommand: ParsableCommand {
             ]
             table.add(
                 cells.map { form.output == .wide || $0.count <= 36 ? $0 : "\($0.prefix(35))…" } + [
-                    entry.reason
+                    (entry.heldBy.map { "held by \($0); " } ?? "") + entry.reason
                 ])
         }
         try screen.answer(
