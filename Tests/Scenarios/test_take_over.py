@@ -360,6 +360,23 @@ def test_one_of_two_that_wakes_takes_nothing_over_from_an_owner_that_went_on(wor
     expect_once(world, sent, nodes)
 
 
+def test_one_of_two_that_wakes_takes_nothing_over_from_an_owner_that_has_returned(world):
+    patience = 20
+    owner, holder = nodes = world.cluster(2, f"take-over-after: {patience}s")
+    sent = queue_copied(world, owner, [holder])
+    owner.kill()
+    killed_at = time.monotonic()
+    wait_for(lambda: holder.sees()[owner.name] != "alive", "the suspicion")
+    holder.freeze()
+    owner.start()
+    expect_once(world, sent, [owner])
+    time.sleep(max(0, killed_at + patience + 1 - time.monotonic()))
+    holder.thaw()
+    wait_for(lambda: not copies(holder), "the end of the copies")
+    assert not holder.metric("chappe_messages_taken_over_total")
+    expect_once(world, sent, nodes)
+
+
 def test_a_recovery_says_why_it_skips_mail_that_may_be_taken_over(world):
     owner, *others = nodes = world.cluster(3)
     world.await_etcd(nodes)

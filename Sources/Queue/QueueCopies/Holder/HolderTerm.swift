@@ -83,8 +83,10 @@ struct HolderTerm: Sendable, Equatable {
     static let verdictPatience = Duration.seconds(30)
     /// A wait for the other members is reported only after this time.
     static let verdictTimeUsual = Duration.seconds(5)
-    /// One of two repeats its vote for this time before it takes over alone from an owner that seems alive.
+    /// One of two repeats its vote for this time before it takes over alone.
     static let reconnectTime = Duration.seconds(5)
+    /// Of a longer time between two votes, only this much counts. The holder may have been frozen.
+    static let voteTimeLongest = Duration.milliseconds(1500)
     /// An evicted owner that is running learns of its eviction within this time.
     static let evictionTime = Duration.seconds(5)
 
@@ -99,8 +101,10 @@ struct HolderTerm: Sendable, Equatable {
     private var hasObserved = false
     /// Is set at the first question after an eviction. The members often cannot answer that one, because they reconnect.
     private var givesUpAt = Timestamp.forever
-    /// The first vote that the owner did not answer although it seemed alive. A call of the owner resets it.
-    private var aloneSince = Timestamp.forever
+    /// The last vote that the owner did not answer. A call of the owner resets it.
+    private var aloneAt: Timestamp?
+    /// How long the holder has repeated such votes.
+    private var aloneFor = Duration.zero
 
     /// - Parameter parkedFor: A promise that the record may lack; see `ParkNote`.
     init(_ record: PairRecord, parkedFor: Duration = .zero, now: Timestamp) {
@@ -123,7 +127,7 @@ struct HolderTerm: Sendable, Equatable {
             return storing(record.renewed(by: request, parkedFor: parkedFor))
         case (_, .answering(let request)):
             promisedAt = request.reliesOnPark ? max(promisedAt, now) : now
-            (answeredAt, aloneSince) = (now, .forever)
+            (answeredAt, aloneAt) = (now, nil)
             // The owner cannot call again while it waits for a slow write.
             if case .current(let until) = freshness {
                 let next = Freshness.deadline(after: request, at: now)
@@ -217,10 +221,11 @@ struct HolderTerm: Sendable, Equatable {
             // The take-over by time was agreed while there was a third member. Now the owner may go on alone.
             freshness?.expire(now: now)
             return storing(record)
-        case .alone where situation.owner == .alive:
-            // † After a freeze, the first vote can fail because the link is not up yet. The owner may have voided the term.
-            aloneSince = min(aloneSince, now)
-            if now < aloneSince + Self.reconnectTime { return [] }
+        case .alone where situation.owner != .evicted:
+            // † After a freeze, the link can be down, or the owner seem dead. It may have voided the term meanwhile.
+            aloneFor = aloneAt.map { aloneFor + min(now - $0, Self.voteTimeLongest) } ?? .zero
+            aloneAt = now
+            if aloneFor < Self.reconnectTime { return [] }
             fallthrough
         case .takenOver, .alone: return takeOver(isBehind: isDoubtful && !situation.isReleased, missed)
         }

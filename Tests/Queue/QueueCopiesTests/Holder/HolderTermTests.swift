@@ -212,21 +212,29 @@ struct HolderTermTests {
     func alone(isConfigured: Bool) {
         var holder = Holder(isTimed: true, hasObserver: false)
         (holder.verdict, holder.situation.isTimed) = (.alone, isConfigured)
-        #expect(holder.tick(5) == (isConfigured ? .current : nil))
-        #expect(holder.tick(6, owner: .evicted) == (isConfigured ? .current : .doubtful))
+        for time in 5..<10 { #expect(holder.tick(time) == nil) }
+        #expect(holder.tick(10) == (isConfigured ? .current : nil))
+        #expect(holder.tick(11, owner: .evicted) == (isConfigured ? .current : .doubtful))
     }
 
     @Test(
-        "one of two repeats its vote before it takes over from an owner that seems alive",
-        arguments: [true, false])
-    func aloneAfterFreeze(ownerAnswers: Bool) {
+        "one of two repeats its vote before it takes over, whatever it knows of the owner",
+        arguments: [HolderTerm.Situation.Owner.alive, .silent], [true, false])
+    func aloneAfterFreeze(owner: HolderTerm.Situation.Owner, ownerAnswers: Bool) {
         var holder = Holder(isTimed: true, hasObserver: false)
         holder.verdict = .alone
-        #expect(holder.tick(60, owner: .alive) == nil && holder.tick(64, owner: .alive) == nil)
+        for time in 60..<65 { #expect(holder.tick(time, owner: owner) == nil) }
         if ownerAnswers { holder.verdict = .void }
         #expect(
             holder.at(65, .tick(holder.situation)).last
                 == (ownerAnswers ? .end(byVerdict: true) : .announceTakeOver))
+    }
+
+    @Test("a freeze between two votes does not use up that time, and a slow holder still takes over")
+    func aloneWithFreezes() {
+        var holder = Holder(isTimed: true, hasObserver: false)
+        holder.verdict = .alone
+        #expect((1...5).map { holder.tick(60 * $0) } == [nil, nil, nil, nil, .current])
     }
 
     @Test(
