@@ -27,7 +27,7 @@ package struct QuarantineEntry: Codable, Sendable {
     package var forwards: [String]?
     /// True if the message is here only because it would be forwarded to the outside.
     package var isStoppedForward: Bool?
-    /// The recovery that holds the message, such as `restore`. It may have been released before, so the hold outlasts a release.
+    /// The recovery that holds the message, such as `restore`. A release keeps this hold, because it could be a second release.
     package var heldBy: String?
 }
 

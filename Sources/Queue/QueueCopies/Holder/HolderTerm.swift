@@ -222,7 +222,7 @@ struct HolderTerm: Sendable, Equatable {
             freshness?.expire(now: now)
             return storing(record)
         case .alone where situation.owner != .evicted:
-            // † After a freeze, the link can be down, or the owner seem dead. It may have voided the term meanwhile.
+            // † After a freeze, a running owner can be unreachable or seem dead. It may have voided the term meanwhile.
             aloneFor = aloneAt.map { aloneFor + min(now - $0, Self.voteTimeLongest) } ?? .zero
             aloneAt = now
             if aloneFor < Self.reconnectTime { return [] }
