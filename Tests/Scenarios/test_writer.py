@@ -67,6 +67,8 @@ def test_a_writer_that_is_cut_off_confirms_nothing_and_one_that_leaves_hands_ove
     put(others[0], "a")
     world.heal()
     world.settle(nodes)
+    # The links return one after the other. The member in the middle of a detour cannot leave.
+    wait_for(lambda: not any("detour" in node.run("members").stdout for node in nodes), "the direct links")
     for name in "b", "c":
         leaving = writer(nodes)
         leaving.must("leave", "--reason", "scenario")
