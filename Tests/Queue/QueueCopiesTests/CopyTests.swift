@@ -23,6 +23,7 @@ struct CopyTests {
         let patience = Mutex<Duration?>(.seconds(5))
         let wanted = Mutex(CopyPolicy.prefer)
         let received = Mutex<Set<QueueID>>([])
+        let wishes = Mutex(0)
 
         init(
             _ index: Int, of cluster: FakeCluster, zone: String?, disk: MemoryQueue = MemoryQueue(),
@@ -58,7 +59,8 @@ struct CopyTests {
         var takeOverTerms: TakeOverTerms { TakeOverTerms(patience: patience.withLock { $0 }) }
         func decide(_ wish: TermVerdict, about other: NodeID, usesEtcd: Bool) async throws(Undecided) -> Bool
         {
-            try await verdicts.decide(wish, about: other, usesEtcd: usesEtcd)
+            wishes.withLock { $0 += 1 }
+            return try await verdicts.decide(wish, about: other, usesEtcd: usesEtcd)
         }
     }
 
@@ -222,6 +224,27 @@ struct CopyTests {
         for member in 1...2 { cluster.setAlive(true, member: member) }
         await work(owner)
         #expect(owner.service.store.hasHolder(Self.id, isVoiding: false) && holder.service.counts.held == 1)
+    }
+
+    @Test(
+        "no verdict is asked for if the holder is reached again while the owner stores its void",
+        arguments: [true, false])
+    func detourDuringVoid(isReached: Bool) async throws {
+        _ = try await accept()
+        await work(owner)
+        cluster.setAlive(false, member: 2)
+        cluster.clock.advance(by: .seconds(3))
+        let (commits, (watching, begin)) = (owner.disk.contents.commitCount, AsyncStream<Void>.makeStream())
+        async let stored: Void = owner.disk.until { [cluster] in
+            begin.finish()
+            if $0.commitCount > commits { cluster.setAlive(isReached, member: 2) }
+            return $0.commitCount > commits
+        }
+        for await _ in watching {}
+        await work(owner)
+        await stored
+        #expect(owner.wishes.withLock { $0 } == (isReached ? 0 : 1))
+        #expect(owner.service.store.hasHolder(Self.id, isVoiding: false))
     }
 
     @Test("an idle node that is cut off delivers new mail, and copies it when a member is back")

@@ -81,8 +81,10 @@ extension CopyingStore {
 
     private func isGone(_ index: Int) -> Bool { context.member(link(index, \.holder)) == nil }
 
+    private func isReached(_ index: Int) -> Bool { context.member(link(index, \.holder))?.isAlive == true }
+
     func fail(_ index: Int, isSlow: Bool) async {
-        let now = context.uptime()
+        let (now, wasReached) = (context.uptime(), isReached(index))
         var failure = OwnerTerm.Failure(
             holder: isGone(index) ? .gone : isSlow ? .slow : .silent, isTimed: terms.patience != nil,
             isAlone: context.cluster.voters.count <= 1)
@@ -99,7 +101,12 @@ extension CopyingStore {
         }
         for waiter in waiters { waiter.done(isCopied: false) }
         // The next step repeats an action that has failed.
-        for action in actions { guard (try? await perform(action, index)) != nil else { break } }
+        for action in actions {
+            // † On a slow disk, a verdict can take longer than the holder waits.
+            // If the holder is reached again, such as on a detour, the next step asks it instead.
+            if action == .askForVerdict, !wasReached, isReached(index) { break }
+            guard (try? await perform(action, index)) != nil else { break }
+        }
         await reportLapse(index)
     }
 
