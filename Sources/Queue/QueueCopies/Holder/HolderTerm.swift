@@ -85,7 +85,7 @@ struct HolderTerm: Sendable, Equatable {
     static let verdictTimeUsual = Duration.seconds(5)
     /// One of two repeats its vote for this time before it takes over alone.
     static let reconnectTime = Duration.seconds(5)
-    /// Of a longer time between two votes, only this much counts. The holder may have been frozen.
+    /// At most this much of the time between two votes counts, because the holder may have been frozen.
     static let voteTimeLongest = Duration.milliseconds(1500)
     /// An evicted owner that is running learns of its eviction within this time.
     static let evictionTime = Duration.seconds(5)
