@@ -54,5 +54,6 @@ struct RemainingVoters {
             ?? Self.linkAdvice
     }
 
-    private static let linkAdvice = "first repair the broken link; `chappe members` on its ends shows it"
+    private static let linkAdvice =
+        "first repair the broken link; `chappe members` on its ends shows it. After a repair, wait a few seconds"
 }
