@@ -43,6 +43,18 @@ def test_the_holder_of_a_living_owner_repeats_no_delivery(world):
     assert not holder.metric("chappe_messages_taken_over_total")
 
 
+def test_an_owner_in_a_slow_vote_asks_its_holder_on_the_detour(world):
+    owner, holder, third = nodes = world.cluster(3, "take-over-after: 5s", etcd=False)
+    sent = queue_copied(world, owner, [holder, third])
+    # The vote needs this disk, and begins before the detour.
+    third.slow_disk(3)
+    world.sever(owner, holder)
+    wait_for(lambda: owner.events(action="copies-void", node=holder.name), "the end of the term")
+    third.slow_disk(0)
+    expect_once(world, sent, nodes)
+    assert not holder.metric("chappe_messages_taken_over_total")
+
+
 def test_changes_and_quotas_pass_through_a_witness(world):
     nodes, _ = with_witness(world)
     load(nodes[0], ACME)

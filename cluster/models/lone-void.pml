@@ -3,6 +3,7 @@
  * The holder's vote needs both members. Each of its calls is one step, and it may begin again after any of them.
  * That covers crashes and lost answers. A call to the owner that has timed out can arrive later.
  * The owner stores its void in an own register, which each of its answers contains.
+ * With the two roles exchanged, this is also the model of a holder that takes over alone.
  *
  * Promise: the owner and the holder never both get the term.
  *

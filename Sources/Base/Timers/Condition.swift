@@ -14,14 +14,17 @@ package final class Condition: Sendable {
     /// Returns whether the state is reached in time. It is checked now and after each change.
     @discardableResult
     package func wait(atMost limit: Duration, until isMet: @escaping @Sendable () -> Bool) async -> Bool {
-        await Timeout.run(within: limit) { [self] in
-            while true {  // ends: the timeout cancels it
-                let latch = Latch()
-                waiters.withLock { $0[ObjectIdentifier(latch)] = latch }
-                defer { waiters.withLock { $0[ObjectIdentifier(latch)] = nil } }
-                if isMet() || Task.isCancelled { return isMet() }
-                await latch.wait()
-            }
+        await Timeout.run(within: limit) { [self] in await wait(until: isMet) }
+    }
+
+    /// Without a timer. Returns false if the task is cancelled before the state is reached.
+    package func wait(until isMet: () -> Bool) async -> Bool {
+        while true {  // ends: with the state, or with the task's cancellation
+            let latch = Latch()
+            waiters.withLock { $0[ObjectIdentifier(latch)] = latch }
+            defer { waiters.withLock { $0[ObjectIdentifier(latch)] = nil } }
+            if isMet() || Task.isCancelled { return isMet() }
+            await latch.wait()
         }
     }
 }

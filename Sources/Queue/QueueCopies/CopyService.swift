@@ -225,6 +225,7 @@ package final class CopyService: Service {
 
     /// One tick. The next one follows only while something waits, so an idle member has no timer.
     private func keepUp() async {
+        store.ticks.changed()
         let (living, now) = (Set(context.cluster.livingOthers), context.uptime())
         let isWaiting = wake {
             $0.hasCopies

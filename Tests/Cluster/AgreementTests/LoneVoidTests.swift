@@ -6,7 +6,7 @@ import Testing
 
 @testable import Agreement
 
-@Suite("An owner that is one of two voids a term alone")
+@Suite("One of two members ends a term alone")
 struct LoneVoidTests {
     enum Owner: CaseIterable { case runs, restarts, isRepaired }
 
@@ -96,6 +96,24 @@ struct LoneVoidTests {
         #expect(try await pair.holderHas(5, asker: 1))
         #expect(await !pair.void(5))
         #expect(try await pair.holderHas(5, asker: 1))
+    }
+
+    @Test("the owner that returns cannot void a term that the holder has taken over alone")
+    func ownerReturns() async throws {
+        let pair = try await Pair()
+        #expect(try await pair.verdicts(1).takeOverAlone(5, from: pair.all.id(0)))
+        try pair.all.start(1)
+        #expect(try await pair.holderHas(5, asker: 0))
+        #expect(try await !pair.holderHas(6, asker: 0))
+    }
+
+    @Test(
+        "the holder does not take a term over alone if it has stored its void", arguments: [4, 5] as [UInt64])
+    func voidFirst(term: UInt64) async throws {
+        let pair = try await Pair()
+        #expect(try await !pair.holderHas(5, asker: 0))
+        #expect(try await !pair.verdicts(1).takeOverAlone(term, from: pair.all.id(0)))
+        #expect(try await !pair.holderHas(term, asker: 0))
     }
 
     @Test("the owner voids no term that etcd protects")

@@ -10,6 +10,7 @@ import Synchronization
 import Telemetry
 import TestSupport
 import Testing
+import Timers
 
 @testable import QueueCopies
 
@@ -23,7 +24,8 @@ struct CopyTests {
         let patience = Mutex<Duration?>(.seconds(5))
         let wanted = Mutex(CopyPolicy.prefer)
         let received = Mutex<Set<QueueID>>([])
-        let wishes = Mutex(0)
+        /// If it is set, the next vote runs it, and ends only when it is cancelled.
+        let duringEndlessVote = Mutex<(@Sendable () -> Void)?>(nil)
 
         init(
             _ index: Int, of cluster: FakeCluster, zone: String?, disk: MemoryQueue = MemoryQueue(),
@@ -59,8 +61,15 @@ struct CopyTests {
         var takeOverTerms: TakeOverTerms { TakeOverTerms(patience: patience.withLock { $0 }) }
         func decide(_ wish: TermVerdict, about other: NodeID, usesEtcd: Bool) async throws(Undecided) -> Bool
         {
-            wishes.withLock { $0 += 1 }
+            if let event = duringEndlessVote.withLock({ $0.take() }) {
+                event()
+                await Latch().wait()
+                throw .alone
+            }
             return try await verdicts.decide(wish, about: other, usesEtcd: usesEtcd)
+        }
+        func takeOverAlone(_ term: UInt64, from owner: NodeID) async -> Bool {
+            await verdicts.takeOverAlone(term, from: owner)
         }
     }
 
@@ -226,25 +235,25 @@ struct CopyTests {
         #expect(owner.service.store.hasHolder(Self.id, isVoiding: false) && holder.service.counts.held == 1)
     }
 
-    @Test(
-        "no verdict is asked for if the holder is reached again while the owner stores its void",
-        arguments: [true, false])
-    func detourDuringVoid(isReached: Bool) async throws {
+    @Test("an owner ends its vote when it reaches the holder again", arguments: [false, true])
+    func holderDuringVote(hasTakenOver: Bool) async throws {
         _ = try await accept()
         await work(owner)
+        if hasTakenOver { await killOwner() } else { cluster.clock.advance(by: .seconds(3)) }
+        cluster.setAlive(true, member: 0)
         cluster.setAlive(false, member: 2)
-        cluster.clock.advance(by: .seconds(3))
-        let (commits, (watching, begin)) = (owner.disk.contents.commitCount, AsyncStream<Void>.makeStream())
-        async let stored: Void = owner.disk.until { [cluster] in
-            begin.finish()
-            if $0.commitCount > commits { cluster.setAlive(isReached, member: 2) }
-            return $0.commitCount > commits
+        owner.duringEndlessVote.withLock {
+            $0 = { [cluster, store = owner.service.store] in
+                cluster.setAlive(true, member: 2)
+                cluster.clock.advance(by: CopyingStore.requestInterval)
+                store.ticks.changed()
+            }
         }
-        for await _ in watching {}
         await work(owner)
-        await stored
-        #expect(owner.wishes.withLock { $0 } == (isReached ? 0 : 1))
-        #expect(owner.service.store.hasHolder(Self.id, isVoiding: false))
+        #expect(owner.duringEndlessVote.withLock { $0 == nil })
+        #expect(owner.service.store.hasHolder(Self.id, isVoiding: false) == !hasTakenOver)
+        #expect(
+            try nodes.map { try $0.disk.envelope(Self.id) != nil } == [!hasTakenOver, false, hasTakenOver])
     }
 
     @Test("an idle node that is cut off delivers new mail, and copies it when a member is back")

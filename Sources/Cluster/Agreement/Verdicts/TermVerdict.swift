@@ -34,6 +34,8 @@ struct Parties: Sendable, Hashable {
     var verdictName: String { "verdict/\(owner)/\(holder)" }
     /// The owner's own register, with the newest term that it has voided as one of two.
     var loneVoidName: String { "lone-void/\(owner)/\(holder)" }
+    /// The holder's own register, with the newest term that it has taken over as one of two.
+    var loneTakeOverName: String { "lone-take-over/\(owner)/\(holder)" }
     /// The register with the newest wish that was put to the vote of version 0.3.0.
     var oldVoteName: String { "old-vote/\(owner)/\(holder)" }
 }

@@ -65,6 +65,21 @@ package final class TermVerdicts: Service {
         }
     }
 
+    /// Stores that this holder, as one of two, takes a term over without a verdict. Returns false if the term is void.
+    ///
+    /// † Without this record, an owner that returns would win the vote with the holder's help, and repeat deliveries.
+    package func takeOverAlone(_ term: UInt64, from owner: NodeID) async -> Bool {
+        let wish = TermVerdict(term: term, isTakenOver: true)
+        let parties = Parties(wish, from: agreement.cluster.ownMember.id, about: owner)
+        let table = try? await agreement.changeOwn(parties.loneTakeOverName) { table in
+            if wish.merged(with: table.verdict(between: parties)) == wish {
+                table.merge(wish, into: parties.loneTakeOverName)
+            }
+        }
+        // Beside a member of version 0.3.0, there is no table.
+        return table?.takesOver(term, parties) ?? true
+    }
+
     private func needsOldWay(_ term: UInt64, _ parties: Parties) -> Bool {
         [parties.owner, parties.holder].contains { agreement.isOlder($0) || !isEnrolled($0) }
             || agreement.latest?.verdict(parties.oldVoteName).map { $0.term >= term } == true
@@ -128,10 +143,11 @@ package final class TermVerdicts: Service {
 extension RegisterTable {
     fileprivate func verdict(_ name: String) -> TermVerdict? { TermVerdict(octets: self[name].value) }
 
-    /// The newest verdict. For the same term, the owner's own register wins: the owner writes it only before it stores a take-over.
+    /// The newest verdict. For the same term, an own register wins: a member writes it only before it stores the opposite.
     fileprivate func verdict(between parties: Parties) -> TermVerdict? {
-        let lone = verdict(parties.loneVoidName)
-        return verdict(parties.verdictName)?.merged(with: lone) ?? lone
+        [parties.loneTakeOverName, parties.loneVoidName, parties.verdictName].reduce(nil) { first, name in
+            verdict(name)?.merged(with: first) ?? first
+        }
     }
 
     fileprivate func takesOver(_ term: UInt64, _ parties: Parties) -> Bool {

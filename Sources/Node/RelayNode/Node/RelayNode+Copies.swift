@@ -147,6 +147,10 @@ extension RelayNode: CopyHost {
     ) async throws(Undecided) -> Bool {
         try await verdicts.decide(wish, about: other, usesEtcd: usesEtcd)
     }
+
+    package func takeOverAlone(_ term: UInt64, from owner: NodeID) async -> Bool {
+        await verdicts.takeOverAlone(term, from: owner)
+    }
 }
 
 extension CopyContext {

@@ -125,6 +125,9 @@ extension CopyHolder {
             let wish = TermVerdict(term: record.term, isTakenOver: true)
             let verdict = await host.verdict(on: wish, about: owner, usesEtcd: record.terms.usesEtcd)
             try await handle(.verdict(verdict, situation(of: owner)), owner)
+        case .decideAlone:
+            let isTakenOver = await host.takeOverAlone(record.term, from: owner)
+            try await handle(.verdict(isTakenOver ? .takenOver : .void, situation(of: owner)), owner)
         case .announceTakeOver:
             context.record("take-over", about: owner, count: count)
             wakeup.request()

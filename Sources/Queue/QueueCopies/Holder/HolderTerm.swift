@@ -57,6 +57,8 @@ struct HolderTerm: Sendable, Equatable {
         case store(PairRecord)
         case askObservers
         case askForVerdict
+        /// Stores the take-over for a later vote of the owner. The result comes as a verdict.
+        case decideAlone
         case announceTakeOver
         /// Makes some of the copies this node's own messages.
         case takeOverCopies
@@ -225,8 +227,7 @@ struct HolderTerm: Sendable, Equatable {
             // † After a freeze, a running owner can be unreachable or seem dead. It may have voided the term meanwhile.
             aloneFor = aloneAt.map { aloneFor + min(now - $0, Self.voteTimeLongest) } ?? .zero
             aloneAt = now
-            if aloneFor < Self.reconnectTime { return [] }
-            fallthrough
+            return aloneFor < Self.reconnectTime ? [] : [.decideAlone]
         case .takenOver, .alone: return takeOver(isBehind: isDoubtful && !situation.isReleased, missed)
         }
     }

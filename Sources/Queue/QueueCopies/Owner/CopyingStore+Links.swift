@@ -1,4 +1,3 @@
-import Agreement
 import ClusterInterface
 import DequeModule
 import MailValues
@@ -63,10 +62,8 @@ extension CopyingStore {
         case .beginComparison: state.withLock { $0.beginComparison(index) }
         case .voidAtHolder: try await voidAtHolder(index)
         case .askForVerdict:
-            let wish = TermVerdict(term: link(index, \.term.record.term), isTakenOver: false)
-            let verdict = await host?.verdict(
-                on: wish, about: link(index, \.holder), usesEtcd: terms.usesEtcd)
-            try await handle(.verdict(verdict ?? .undecided, isHolderGone: isGone(index)), index)
+            guard let verdict = await vote(index) else { return }
+            try await handle(.verdict(verdict, isHolderGone: isGone(index)), index)
         case .learnOfTakeOver(let term, let cursor):
             try await learnOfTakeOver(index, term, from: cursor, scheduledHost())
         case .holdMessages: try await settleAfterLostHolder(index, scheduledHost())
@@ -81,10 +78,8 @@ extension CopyingStore {
 
     private func isGone(_ index: Int) -> Bool { context.member(link(index, \.holder)) == nil }
 
-    private func isReached(_ index: Int) -> Bool { context.member(link(index, \.holder))?.isAlive == true }
-
     func fail(_ index: Int, isSlow: Bool) async {
-        let (now, wasReached) = (context.uptime(), isReached(index))
+        let now = context.uptime()
         var failure = OwnerTerm.Failure(
             holder: isGone(index) ? .gone : isSlow ? .slow : .silent, isTimed: terms.patience != nil,
             isAlone: context.cluster.voters.count <= 1)
@@ -101,12 +96,7 @@ extension CopyingStore {
         }
         for waiter in waiters { waiter.done(isCopied: false) }
         // The next step repeats an action that has failed.
-        for action in actions {
-            // † On a slow disk, a verdict can take longer than the holder waits.
-            // If the holder is reached again, such as on a detour, the next step asks it instead.
-            if action == .askForVerdict, !wasReached, isReached(index) { break }
-            guard (try? await perform(action, index)) != nil else { break }
-        }
+        for action in actions { guard (try? await perform(action, index)) != nil else { break } }
         await reportLapse(index)
     }
 

@@ -20,6 +20,8 @@ package final class CopyingStore: QueueStore {
     let wake = Hook<Int?, Void> { _ in }
     /// Is requested when a client begins to wait for a holder.
     let waitingClients = Wakeup()
+    /// Changes with each tick of `CopyService`.
+    let ticks = Condition()
     /// See `CopyRequest.life`.
     let life: UInt64
     /// Whether this node has never had another member. Each commit reads it, so it is outside of the lock.

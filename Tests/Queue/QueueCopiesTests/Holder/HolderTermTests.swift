@@ -34,6 +34,7 @@ struct HolderTermTests {
                     actions += at(time, .observed(lapses, of: request.hasObserver ? 1 : 0, situation))
                 }
                 if action == .askForVerdict { actions += at(time, .verdict(verdict, situation)) }
+                if action == .decideAlone { actions += at(time, .verdict(.takenOver, situation)) }
             }
             return actions
         }
