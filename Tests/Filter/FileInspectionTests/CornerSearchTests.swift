@@ -35,14 +35,16 @@ struct CornerSearchTests {
         }
     }
 
-    @Test("passes each distorted code that libzbar can read", arguments: [(160, 120), (510, 12)])
+    @Test(
+        "passes each distorted code that libzbar can read, dark or light", arguments: [(160, 120), (510, 12)])
     func missesNothing(side: Int, count: Int) {
         var readable = 0
         for seed in 0..<UInt64(count) {
             let picture = distorted(seed: seed, side: side)
             guard !zbar.search(picture).isEmpty else { continue }
             readable += 1
-            #expect(zbar.mayFindCode(in: picture), "seed \(seed)")
+            #expect(zbar.possibleInks(in: picture).contains(.dark), "seed \(seed)")
+            #expect(zbar.possibleInks(in: picture.inverted).contains(.light), "seed \(seed)")
         }
         #expect(readable >= count / 4)
     }
@@ -53,21 +55,43 @@ struct CornerSearchTests {
         let picture = Bitmap(width: clean.width, height: clean.height) { x, y in
             y % 3 == firstRow && x % module == 0 ? 0xFF : clean.pixels[y * clean.width + x]
         }
-        #expect(zbar.mayFindCode(in: picture))
+        #expect(zbar.possibleInks(in: picture).contains(.dark))
     }
 
     @Test("rules out empty pictures and a chessboard")
     func rulesOut() {
         let board = Bitmap(width: 200, height: 200) { ($0 / 5 + $1 / 5).isMultiple(of: 2) ? 0 : 0xFF }
         for picture in [board, Bitmap(width: 200, height: 100), Bitmap(width: 1, height: 1)] {
-            #expect(!zbar.mayFindCode(in: picture))
+            #expect(zbar.possibleInks(in: picture).isEmpty)
         }
+    }
+
+    @Test(
+        "needs two small squares, or one large one",
+        arguments: [(3, 1, false), (3, 2, true), (6, 1, true)])
+    func squares(module: Int, count: Int, mayHoldCode: Bool) {
+        let picture = Bitmap(width: 400, height: 100) { x, y in
+            let ring = max(abs(x % 100 / module - 8), abs(y / module - 8))
+            return x / 100 < count && ring <= 3 && ring != 2 ? 0 : 0xFF
+        }
+        #expect(zbar.possibleInks(in: picture) == (mayHoldCode ? [.dark] : []))
+    }
+
+    @Test("reads a light code that touches the border of the picture")
+    func lightAtBorder() throws {
+        let first = try #require(code.pixels.firstIndex { $0 < 0x80 })
+        let (margin, module) = (first % code.width, 5)
+        let side = (code.width - 2 * margin) * module
+        let picture = Bitmap(width: side, height: side) {
+            ~code.pixels[first + $1 / module * code.width + $0 / module]
+        }
+        #expect(zbar.texts(in: picture).count == 1)
     }
 
     @Test("leaves a picture with too many near misses to libzbar")
     func nearMisses() {
         let bars: [UInt8] = [0, 0xFF, 0, 0, 0, 0xFF, 0, 0xFF, 0xFF]
         let stripes = Bitmap(width: 200, height: 200) { x, _ in bars[x / 3 % bars.count] }
-        #expect(zbar.mayFindCode(in: stripes) && zbar.texts(in: stripes).isEmpty)
+        #expect(zbar.possibleInks(in: stripes) == [.dark, .light] && zbar.texts(in: stripes).isEmpty)
     }
 }

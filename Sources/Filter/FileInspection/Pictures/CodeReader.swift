@@ -90,9 +90,7 @@ final class CodeReader {
         guard hasRoom(), pixels <= pixelsLargest else { return leaveOut() }
         (pixelsLeft, picturesLeft) = (pixelsLeft - pixels, picturesLeft - 1)
         guard let bitmap = decode(), !bitmap.pixels.isEmpty else { return leaveOut() }
-        let fitted = Self.fitted(bitmap)
-        let found = libraries.zbar.texts(in: fitted)
-        return found.isEmpty && fitted.hasDarkGround ? libraries.zbar.texts(in: fitted.inverted) : found
+        return libraries.zbar.texts(in: Self.fitted(bitmap))
     }
 
     private func leaveOut() -> [[UInt8]] {

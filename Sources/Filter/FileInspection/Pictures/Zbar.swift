@@ -52,10 +52,18 @@ struct Zbar {
         }
     }
 
-    func texts(in bitmap: Bitmap) -> [[UInt8]] { mayFindCode(in: bitmap) ? search(bitmap) : [] }
+    /// A light code on a dark ground is read only if there is no dark one.
+    func texts(in bitmap: Bitmap) -> [[UInt8]] {
+        for ink in possibleInks(in: bitmap) {
+            let found = search(ink == .dark ? bitmap : bitmap.inverted)
+            if !found.isEmpty { return found }
+        }
+        return []
+    }
 
-    func mayFindCode(in bitmap: Bitmap) -> Bool {
-        CornerSearch(bitmap, spacing: Self.spacing(in: bitmap), scanner: lines).mayFindCode()
+    func possibleInks(in bitmap: Bitmap) -> [CornerSearch.Ink] {
+        CornerSearch(bitmap, spacing: Self.spacing(in: bitmap), scanner: lines)
+            .possibleInks(of: bitmap.hasDarkGround ? [.dark, .light] : [.dark])
     }
 
     private static func spacing(in bitmap: Bitmap) -> Int { bitmap.pixels.count > densePixelsMost ? 2 : 1 }
