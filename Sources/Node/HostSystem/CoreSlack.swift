@@ -3,14 +3,15 @@ import Synchronization
 
 /// How long work may wait for other work without leaving a core idle.
 ///
-/// The time grows while the node's cores, or those of the whole machine, are busy. It halves whenever they have been idle.
+/// The time grows while the node's cores, or those of the whole machine, are busy. It shrinks when they have time to spare.
 package struct CoreSlack: Sendable {
     /// The times that a group of cores has had, and has left unused, since some start.
     struct Use {
         var all = Duration.zero
         var idle = Duration.zero
 
-        var isBusy: Bool { all > .zero && idle * 100 < all * idlePercentMost }
+        /// 100 without figures.
+        var idlePercent: Double { all > .zero ? idle * 100 / all : 100 }
 
         static func - (new: Use, old: Use) -> Use { Use(all: new.all - old.all, idle: new.idle - old.idle) }
     }
@@ -20,16 +21,17 @@ package struct CoreSlack: Sendable {
         /// Stays zero if `/proc/stat` is hidden, as in the systemd unit.
         var machine = Use()
 
-        func isBusy(since old: Sample) -> Bool {
+        func idlePercent(since old: Sample) -> Double {
             let (node, machine) = (node - old.node, machine - old.machine)
-            return node.isBusy
-                || machine.isBusy && (node.all - node.idle) * 100 >= machine.all * ownPercentLeast
+            let isOwnLoad = (node.all - node.idle) * 100 >= machine.all * ownPercentLeast
+            return min(node.idlePercent, isOwnLoad ? machine.idlePercent : 100)
         }
     }
 
     static let interval = Duration.milliseconds(100)
     static let (step, longest) = (Duration.milliseconds(5), Duration.milliseconds(40))
-    static let idlePercentMost = 5
+    /// The time doubles below the first, and halves above the second. On two cores, one tick of the kernel is 5 %.
+    static let idlePercents = (busy: 10.0, spare: 15.0)
     /// If the node has a smaller share of a busy machine, the load is that of its neighbours.
     static let ownPercentLeast = 25
 
@@ -59,9 +61,10 @@ package struct CoreSlack: Sendable {
     mutating func value(at now: Duration, sample: () -> Sample) -> Duration {
         guard now - lastAt >= Self.interval else { return slack }
         let new = sample()
-        if new.isBusy(since: last) {
-            slack = min(slack + Self.step, Self.longest)
-        } else {
+        let idle = new.idlePercent(since: last)
+        if idle < Self.idlePercents.busy {
+            slack = min(max(slack * 2, Self.step), Self.longest)
+        } else if idle > Self.idlePercents.spare {
             slack = slack <= Self.step || now - lastAt > Self.interval * 2 ? .zero : slack / 2
         }
         (last, lastAt) = (new, now)

@@ -16,10 +16,10 @@ struct CoreSlackTests {
             let sample = isMachine ? CoreSlack.Sample(node: half, machine: use) : CoreSlack.Sample(node: use)
             return slack.value(at: use.all) { sample } / .milliseconds(1)
         }
-        #expect((0..<9).map { _ in next(idlePercent: 4) } == [5, 10, 15, 20, 25, 30, 35, 40, 40])
-        #expect((0..<4).map { _ in next(idlePercent: 5) } == [20, 10, 5, 0])
+        #expect([0, 9, 10, 15, 9, 0, 0].map { next(idlePercent: $0) } == [5, 10, 10, 10, 20, 40, 40])
+        #expect((0..<4).map { _ in next(idlePercent: 16) } == [20, 10, 5, 0])
         #expect(
-            (0..<6).map { _ in next(idlePercent: 0, after: CoreSlack.interval / 2) } == [0, 5, 5, 10, 10, 15])
+            (0..<6).map { _ in next(idlePercent: 0, after: CoreSlack.interval / 2) } == [0, 5, 5, 10, 10, 20])
         #expect(next(idlePercent: 50, after: .seconds(1)) == 0)
     }
 
@@ -27,14 +27,16 @@ struct CoreSlackTests {
     func neighbours(ownPercent: Int, isBusy: Bool) {
         let node = CoreSlack.Use(all: .seconds(100), idle: .seconds(100 - ownPercent))
         let sample = CoreSlack.Sample(node: node, machine: CoreSlack.Use(all: .seconds(100)))
-        #expect(sample.isBusy(since: CoreSlack.Sample()) == isBusy)
+        #expect(sample.idlePercent(since: CoreSlack.Sample()) == (isBusy ? 0 : 76))
     }
 
-    @Test("a node that uses up a quota of 2.5 cores is busy", arguments: [(230, false), (245, true)])
-    func quota(usedSeconds: Int, isBusy: Bool) {
+    @Test("only the unused part of a quota of 2.5 cores is idle", arguments: [(230, 8.0), (245, 2.0)])
+    func quota(usedSeconds: Int, idlePercent: Double) {
         let files = ["/proc/self/cgroup": "0::/", "/sys/fs/cgroup/cpu.max": "250000 100000\n"]
         let cores = Cores(online: 8) { files[$0] ?? "" }
-        #expect(CoreSlack.use(of: cores, in: .seconds(100), used: .seconds(usedSeconds)).isBusy == isBusy)
+        #expect(
+            CoreSlack.use(of: cores, in: .seconds(100), used: .seconds(usedSeconds)).idlePercent
+                == idlePercent)
     }
 
     @Test("waiting for the disk and niced work count as idle, and guests count once")
@@ -44,5 +46,5 @@ struct CoreSlackTests {
     }
 
     @Test("a machine without figures is never busy", arguments: ["", "cpu  1 2 3 4\ncpu0 1 2 3 4", "cpu x"])
-    func hidden(text: String) { #expect(!CoreSlack.use(inStat: text).isBusy) }
+    func hidden(text: String) { #expect(CoreSlack.use(inStat: text).idlePercent == 100) }
 }

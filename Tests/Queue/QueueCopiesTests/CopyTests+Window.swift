@@ -66,6 +66,19 @@ extension CopyTests {
         #expect(isSent())
     }
 
+    @Test(
+        "the end of a message waits for the next copy only during the slack of the last", arguments: [0, 40])
+    func gatheringEnds(milliseconds: Int) async throws {
+        let slack = Duration.milliseconds(milliseconds)
+        _ = try await accept(patience: slack, slack: slack)
+        await work(owner)
+        var link = store.link(self.link) { $0 }
+        #expect(link.urgent.isEmpty && !link.isGathering(at: cluster.clock.now))
+        link.later.append(Self.id)
+        #expect(link.isGathering(at: cluster.clock.now + slack / 2) == (slack > .zero))
+        #expect(!link.isGathering(at: cluster.clock.now + slack))
+    }
+
     @Test("a copy with slack starts the timer, also behind a call in flight")
     func gatheringBehindCall() async throws {
         _ = try await accept()

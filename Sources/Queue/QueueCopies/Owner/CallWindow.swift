@@ -47,10 +47,10 @@ extension HolderLink {
         window.map { $0.hasRoom && ($0.batches.isEmpty || $0.nextAt <= now || hasFullBatch) } ?? true
     }
 
-    /// Whether the link waits for more jobs, because all its clients have the time.
+    /// Whether the link waits for more jobs, because all its clients have the time, or the next message is near.
     func isGathering(at now: Timestamp) -> Bool {
-        !urgent.isEmpty && urgent.count + later.count < CallWindow.gatheredJobsMost
-            && urgent.allSatisfy { now < $0.dueAt } && !hasFullBatch && !term.hasWork
+        (urgent.isEmpty ? !later.isEmpty && now < laterDueAt : urgent.allSatisfy { now < $0.dueAt })
+            && urgent.count + later.count < CallWindow.gatheredJobsMost && !hasFullBatch && !term.hasWork
     }
 
     /// The next batch of the window, if one may begin now.

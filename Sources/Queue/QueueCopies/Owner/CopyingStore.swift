@@ -161,6 +161,7 @@ package final class CopyingStore: QueueStore {
             }
             for id in ids { state.set(id, to: CopyEntry(link: link, .unsent(isSure: true))) }
             state.links[link].urgent += jobs
+            state.links[link].laterDueAt = dueAt + CopyService.linger
             return (link, state.links[link].name(isSure: true), state.links[link].isBatchDue(at: now))
         }
         guard let (link, name, isDue) = choice else {
