@@ -40,7 +40,7 @@ def test_a_burst_waits_for_its_checks_but_not_for_a_dead_list(world):
     node.environment["CHAPPE_CORES"] = "8"
     node.start()
     wait_for(lambda: {row["state"] for row in node.json("lists", "ls")["lists"]} <= {"healthy", "off"}, "the tests of the lists")
-    wait_for(lambda: "event-loop-7" in node.shell("sh", "-c", f"cat /proc/{node.process.pid}/task/*/comm").stdout, "eight event loops")
+    wait_for(lambda: "event-loop-5" in node.shell("sh", "-c", f"cat /proc/{node.process.pid}/task/*/comm").stdout, "six event loops")
 
     def decision(number):
         sent = node.send_until_final(body="\n".join(f"https://site{number}-{link}.example/" for link in range(19)))

@@ -34,6 +34,8 @@ package struct Cores: Sendable, Equatable {
     package var count: Int { Int(capacity.rounded(.up)) }
 
     package var eventLoops: Int { count }
+    /// The filter needs a quarter of the cores or more. Fewer loops handle more events in each turn.
+    package var eventLoopsBesideFilter: Int { max(1, count - quarter) }
     /// DNS is about a sixth of a gateway's work.
     package var resolverThreads: Int { min(quarter, 16) }
     /// For RocksDB, which needs one to flush and one to compact.

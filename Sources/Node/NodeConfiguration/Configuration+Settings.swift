@@ -161,7 +161,8 @@ extension Configuration {
             Setting("group", \.group, .shortName, "Group that the node switches to.", .needsRestart)
             Setting(
                 "event-loops", optional: \.eventLoopCount, .count(1...1024),
-                "Number of threads for sessions and deliveries. Default: one for each CPU.", .example("4"),
+                "Number of threads for sessions and deliveries. Default: one for each CPU, or a quarter fewer with the filter.",
+                .example("4"),
                 .needsRestart, .perNode)
         }
     }

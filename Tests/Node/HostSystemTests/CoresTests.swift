@@ -37,6 +37,13 @@ import Testing
     }
 
     @Test(
+        "the event loops leave a quarter of the cores to the filter",
+        arguments: zip([1, 2, 4, 32], [1, 1, 3, 24]))
+    func loopsBesideFilter(cores: Int, loops: Int) {
+        #expect(Cores(stated: "\(cores)")?.eventLoopsBesideFilter == loops)
+    }
+
+    @Test(
         "low limits of threads and open files leave cores unused",
         arguments: [
             ("unlimited", "max", 524_288, 256), ("512", "max", 524_288, 64), ("4096", "1024", 524_288, 128),

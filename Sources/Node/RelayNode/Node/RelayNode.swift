@@ -160,7 +160,9 @@ package final class RelayNode: Sendable {
             NodeLog.say("warning: \(warning)")
         }
 
-        lanes = EventLoopLanes(count: configuration.eventLoopCount ?? Cores.usable.eventLoops)
+        let loops =
+            configuration.filter.mode == .off ? Cores.usable.eventLoops : Cores.usable.eventLoopsBesideFilter
+        lanes = EventLoopLanes(count: configuration.eventLoopCount ?? loops)
         tokens = AccessTokens(
             folder: configuration.dataDirectory, send: OAuthRequest.overHTTP, clock: Self.monotonicClock)
         var dialing = DialerSettings()
