@@ -45,7 +45,7 @@ let ground: [Target] = [
 
 /// Protocols and encodings, without I/O.
 let formats: [Target] = [
-    // Vector loops over octets
+    // Vector loops over octets, and prefetching
     library(1, "OctetKernels", on: ["COctets"]),
     // SMTP and LMTP sessions as state machines
     library(1, "SMTPProtocol", on: ["MailValues"]),
@@ -61,8 +61,6 @@ let formats: [Target] = [
     library(1, "FilterValues", on: ["MailValues"]),
     // How services reach the other members
     library(1, "ClusterInterface", on: ["MailValues"]),
-    // Many patterns in one pass
-    library(1, "PatternMatching", on: ["CHyperscan"]),
     // Text in any character set to UTF-8
     library(1, "Charsets", on: ["CIconv"]),
     // Registrable domains
@@ -77,6 +75,8 @@ let formats: [Target] = [
 
 /// Decisions, without I/O.
 let engines: [Target] = [
+    // Many patterns in one pass
+    library(2, "PatternMatching", on: ["CHyperscan", "OctetKernels"]),
     // SPF, DKIM, DMARC and ARC
     library(2, "MailAuthentication", on: ["MailValues", "MessageFormat", "DNSRecords", "Cryptography"]),
     // Text, links and parts of a message
@@ -132,13 +132,15 @@ let engines: [Target] = [
 /// The filter's checks of a whole message and its decision, without I/O.
 let checks: [Target] = [
     // Rules for headers, text and links
-    library(3, "ContentRules", on: ["MailValues", "FilterValues", "PatternMatching", "MessageAnalysis"]),
+    library(
+        3, "ContentRules",
+        on: ["MailValues", "FilterValues", "PatternMatching", "MessageAnalysis", "OctetKernels"]),
     // The shipped classifier, and the one that learns
     library(
         3, "SpamModel",
         on: [
             "MailValues", "ReplicatedFacts", "Cryptography", "FilterValues", "AdminProtocol",
-            "MessageAnalysis",
+            "MessageAnalysis", "OctetKernels",
         ]),
     // Messages that look alike
     library(

@@ -4,6 +4,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/// One prefetch for each cache line of 64 octets.
+static inline void prefetch_octets(const void *_Nullable start, size_t count) {
+    for (size_t offset = 0; offset < count; offset += 64) __builtin_prefetch((const char *)start + offset);
+}
+
 #if defined(__x86_64__)
 #include <cpuid.h>
 #include <tmmintrin.h>

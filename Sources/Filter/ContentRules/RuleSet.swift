@@ -17,11 +17,16 @@ package final class RuleSet: Sendable {
         var firstSearch = 0
     }
 
+    /// A function in an array would be wrapped in another one.
+    struct Check { let run: Rule.Check? }
+
     /// The rules with their conditions parsed. `uses` lists the rules in the condition of each.
     typealias Links = (steps: [Step], uses: [[Int]], parser: ConditionParser)
 
     let rules: [Rule]
     let steps: [Step]
+    /// Apart from `rules`, so that they fill few cache lines.
+    let checks: [Check]
     let conditions: [Condition]
     /// A rule with searches fails until enough of them are found.
     let initialOutcomes: [Evaluation.Outcome]
@@ -39,6 +44,7 @@ package final class RuleSet: Sendable {
     ) throws(RuleProblem) {
         let rules = definitions.map(\.rule) + RuleCatalog.rules
         self.rules = rules
+        checks = rules.map { Check(run: $0.check) }
         self.brands = brands
         let links = try Self.link(definitions, rules)
         (steps, conditions) = (links.steps, links.parser.nodes)

@@ -1,3 +1,5 @@
+import OctetKernels
+
 /// Finds literals that begin at the start of a word, ignoring ASCII case.
 ///
 /// Hyperscan tests every position and knows nothing of words. With a thousand English phrases it takes several times
@@ -19,6 +21,8 @@ package final class PhraseIndex: Sendable {
 
     private static let headOctets = 3
     private static let root = 0
+    /// A text of this size reads most cache lines of the first two tables.
+    private static let prefetchOctetsLeast = 400
 
     /// By the hash of the first `headOctets`: how many octets, up to 8, all phrases with that head have.
     private let startLengths: [UInt8]
@@ -74,6 +78,10 @@ package final class PhraseIndex: Sendable {
     /// Appends every occurrence that does not follow an ASCII letter or digit.
     package func scan(_ text: UnsafeRawBufferPointer, into matches: inout [PatternMatch]) {
         let (lengths, bits) = (startLengths, startBits)
+        if text.count >= Self.prefetchOctetsLeast {
+            lengths.withUnsafeBytes(prefetch)
+            bits.withUnsafeBytes(prefetch)
+        }
         var previous: UInt64 = 0
         for base in stride(from: 0, to: text.count, by: 64) {
             var inWord: UInt64 = 0

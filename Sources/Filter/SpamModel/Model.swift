@@ -29,6 +29,7 @@ package struct Model: Sendable, Equatable {
     package func finding(
         for features: MessageFeatures, circumstances: Circumstances = [], isSenderNamed: Bool = false
     ) -> Finding {
+        weights.prefetchBuckets(of: features.keys)
         let sums = zip(features.keys, units).map { keys, unit in
             // The 3 keeps a group of one or two features from deciding alone.
             unit * Double(weights.sum(keys)) / Double(keys.count + 3).squareRoot()

@@ -1,3 +1,5 @@
+import OctetKernels
+
 /// The weights by key, in a hash table that the training command lays out.
 ///
 /// The upper 16 bits of a key choose a bucket of four entries. An entry holds the key's lower 8 bits and a signed
@@ -30,6 +32,18 @@ struct WeightTable: Sendable, Equatable {
         let differences = UInt32(truncatingIfNeeded: bucket) ^ (key & 0xFF) &* 0x0101_0101
         let matches = (differences &- 0x0101_0101) & ~differences & 0x8080_8080
         return Int(Int8(truncatingIfNeeded: (bucket >> 32) &>> UInt64(matches.trailingZeroBitCount & ~7)))
+    }
+
+    /// Begins to load the buckets of these keys, each moved by `shift`.
+    func prefetchBuckets(of keys: [[UInt32]], shift: UInt32 = 0) {
+        buckets.withUnsafeBufferPointer { buckets in
+            for group in keys {
+                for key in group {
+                    let place = Self.place(ofBucket: Int((key &+ shift) >> 8))
+                    prefetch(UnsafeRawBufferPointer(UnsafeBufferPointer(rebasing: buckets[place...place])))
+                }
+            }
+        }
     }
 
     func sum(_ keys: [UInt32]) -> Int { keys.reduce(0) { $0 + self[$1] } }

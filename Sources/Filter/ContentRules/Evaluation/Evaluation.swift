@@ -1,5 +1,6 @@
 import FilterValues
 import MessageAnalysis
+import OctetKernels
 import PatternMatching
 
 /// One run of a rule set over one message. A sub-rule is evaluated only if a condition needs it.
@@ -43,6 +44,9 @@ struct Evaluation {
             if let number = use.number, !fields[index].raw.isEmpty { hasHeader[number] = true }
             if let scanner = use.scanner { scan(fields[index].decoded, with: scanner) }
         }
+        set.steps.withUnsafeBytes(prefetch)
+        set.conditions.withUnsafeBytes(prefetch)
+        set.checks.withUnsafeBytes(prefetch)
         for (rule, needed) in schedule.reported where (needed == 0 || needed & triggers != 0) && matches(rule)
         {
             var quotes: [String] = []
@@ -88,7 +92,7 @@ struct Evaluation {
         let step = set.steps[rule]
         var matches = !step.hasCheck
         if let condition = step.condition { matches = value(condition) != 0 }
-        if step.hasCheck, let text = set.rules[rule].check?(message) {
+        if step.hasCheck, let text = set.checks[rule].run?(message) {
             matches = true
             if !text.isEmpty { seen.append((rule, text)) }
         }

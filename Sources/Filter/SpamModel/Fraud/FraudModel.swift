@@ -52,6 +52,10 @@ package struct FraudModel: Sendable, Equatable {
     }
 
     private func likeliest(_ features: FraudFeatures) -> (kind: Kind, sum: Double) {
+        // The buckets of one key lie side by side, in at most two cache lines.
+        weights.prefetchBuckets(of: features.keys)
+        weights.prefetchBuckets(
+            of: features.keys, shift: UInt32(Kind.allCases.count - 1) * WeightTable.neighbourDistance)
         var best = (kind: Kind.request, sum: -Double.infinity)
         for (index, kind) in Kind.allCases.enumerated() {
             // All kinds share one table, and each has its own keys in it. ops/model/fraud.py has the same distance.
