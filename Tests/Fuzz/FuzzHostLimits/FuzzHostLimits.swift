@@ -4,7 +4,7 @@
 @_cdecl("LLVMFuzzerTestOneInput")
 func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     let text = String(decoding: UnsafeBufferPointer(start: data, count: count), as: UTF8.self)
-    _ = CoreSlack.use(inStat: text).isBusy
+    _ = CoreSlack.use(inStat: text).idlePercent
     for (groups, others) in [("0::/\n1:cpu,memory:/", text), (text, "1 2")] {
         func read(_ path: String) -> String { path == "/proc/self/cgroup" ? groups : others }
         precondition((1...64).contains(Cores(online: 64, read: read).count), "a limit only lowers the cores")
