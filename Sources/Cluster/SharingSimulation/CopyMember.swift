@@ -101,8 +101,8 @@ final class CopyMember: CopyHost {
         try await verdicts.decide(wish, about: other, usesEtcd: usesEtcd)
     }
 
-    func takeOverAlone(_ term: UInt64, from owner: NodeID) async -> Bool {
-        await verdicts.takeOverAlone(term, from: owner)
+    func takeOverAlone(_ term: UInt64, from owner: NodeID) async throws(Undecided) -> Bool {
+        try await verdicts.takeOverAlone(term, from: owner)
     }
 
     /// The work that follows a change of the members.

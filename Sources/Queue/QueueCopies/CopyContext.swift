@@ -42,7 +42,7 @@ package protocol CopyHost: AnyObject, Sendable {
     /// Asks the cluster how a term ends. Returns whether the holder has it.
     func decide(_ wish: TermVerdict, about other: NodeID, usesEtcd: Bool) async throws(Undecided) -> Bool
     /// Stores that this holder, as one of two, takes a term over without a verdict. Returns false if the term is void.
-    func takeOverAlone(_ term: UInt64, from owner: NodeID) async -> Bool
+    func takeOverAlone(_ term: UInt64, from owner: NodeID) async throws(Undecided) -> Bool
 }
 
 /// What both sides of a node use: the owner of its own mail, and the holder of the others'.

@@ -1,5 +1,6 @@
 import ClusterInterface
 import MailValues
+import QueueEngine
 import Synchronization
 import TestSupport
 import Testing
@@ -105,6 +106,14 @@ struct LoneVoidTests {
         try pair.all.start(1)
         #expect(try await pair.holderHas(5, asker: 0))
         #expect(try await !pair.holderHas(6, asker: 0))
+    }
+
+    @Test("the holder does not take a term over alone if it cannot store that")
+    func failedCommit() async throws {
+        let pair = try await Pair()
+        let holder = try pair.verdicts(1)
+        pair.all.stores[1].fail(1, with: .full)
+        await #expect(throws: Undecided.notReady) { try await holder.takeOverAlone(5, from: pair.all.id(0)) }
     }
 
     @Test(

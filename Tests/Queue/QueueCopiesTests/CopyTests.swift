@@ -68,8 +68,8 @@ struct CopyTests {
             }
             return try await verdicts.decide(wish, about: other, usesEtcd: usesEtcd)
         }
-        func takeOverAlone(_ term: UInt64, from owner: NodeID) async -> Bool {
-            await verdicts.takeOverAlone(term, from: owner)
+        func takeOverAlone(_ term: UInt64, from owner: NodeID) async throws(Undecided) -> Bool {
+            try await verdicts.takeOverAlone(term, from: owner)
         }
     }
 

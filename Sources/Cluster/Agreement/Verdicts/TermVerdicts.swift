@@ -68,16 +68,17 @@ package final class TermVerdicts: Service {
     /// Stores that this holder, as one of two, takes a term over without a verdict. Returns false if the term is void.
     ///
     /// † Without this record, an owner that returns would win the vote with the holder's help, and repeat deliveries.
-    package func takeOverAlone(_ term: UInt64, from owner: NodeID) async -> Bool {
+    package func takeOverAlone(_ term: UInt64, from owner: NodeID) async throws(Undecided) -> Bool {
+        // A cluster with a member of version 0.3.0 has no table.
+        guard agreement.latest != nil else { return true }
         let wish = TermVerdict(term: term, isTakenOver: true)
         let parties = Parties(wish, from: agreement.cluster.ownMember.id, about: owner)
-        let table = try? await agreement.changeOwn(parties.loneTakeOverName) { table in
+        let table = try await agreement.changeOwn(parties.loneTakeOverName) { table in
             if wish.merged(with: table.verdict(between: parties)) == wish {
                 table.merge(wish, into: parties.loneTakeOverName)
             }
         }
-        // Beside a member of version 0.3.0, there is no table.
-        return table?.takesOver(term, parties) ?? true
+        return table.takesOver(term, parties)
     }
 
     private func needsOldWay(_ term: UInt64, _ parties: Parties) -> Bool {
@@ -143,7 +144,8 @@ package final class TermVerdicts: Service {
 extension RegisterTable {
     fileprivate func verdict(_ name: String) -> TermVerdict? { TermVerdict(octets: self[name].value) }
 
-    /// The newest verdict. For the same term, an own register wins: a member writes it only before it stores the opposite.
+    /// The newest verdict. For the same term, the first of these registers wins.
+    /// A member writes its own register only if it has not stored the opposite verdict.
     fileprivate func verdict(between parties: Parties) -> TermVerdict? {
         [parties.loneTakeOverName, parties.loneVoidName, parties.verdictName].reduce(nil) { first, name in
             verdict(name)?.merged(with: first) ?? first

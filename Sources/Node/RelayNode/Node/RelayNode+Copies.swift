@@ -148,8 +148,8 @@ extension RelayNode: CopyHost {
         try await verdicts.decide(wish, about: other, usesEtcd: usesEtcd)
     }
 
-    package func takeOverAlone(_ term: UInt64, from owner: NodeID) async -> Bool {
-        await verdicts.takeOverAlone(term, from: owner)
+    package func takeOverAlone(_ term: UInt64, from owner: NodeID) async throws(Undecided) -> Bool {
+        try await verdicts.takeOverAlone(term, from: owner)
     }
 }
 

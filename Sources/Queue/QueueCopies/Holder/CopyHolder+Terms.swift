@@ -126,8 +126,9 @@ extension CopyHolder {
             let verdict = await host.verdict(on: wish, about: owner, usesEtcd: record.terms.usesEtcd)
             try await handle(.verdict(verdict, situation(of: owner)), owner)
         case .decideAlone:
-            let isTakenOver = await host.takeOverAlone(record.term, from: owner)
-            try await handle(.verdict(isTakenOver ? .takenOver : .void, situation(of: owner)), owner)
+            let isTakenOver = try? await host.takeOverAlone(record.term, from: owner)
+            let verdict: Verdict = isTakenOver.map { $0 ? .takenOver : .void } ?? .undecided
+            try await handle(.verdict(verdict, situation(of: owner)), owner)
         case .announceTakeOver:
             context.record("take-over", about: owner, count: count)
             wakeup.request()
