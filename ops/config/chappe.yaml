@@ -33,7 +33,7 @@ user: chappe                       # [restart]
 # Group that the node switches to.
 group: chappe                      # [restart]
 
-# Number of threads for sessions and deliveries. Default: one for each CPU, or a quarter fewer with the filter.
+# Number of threads for sessions and deliveries. Default: one for each CPU; a quarter fewer if the filter is on.
 #event-loops: 4                    # [restart]
 
 # SMTP listeners; at least one is required. `kind` sets what clients may do, and the defaults of the other settings:

@@ -17,7 +17,7 @@ package final class RuleSet: Sendable {
         var firstSearch = 0
     }
 
-    /// A function in an array would be wrapped in another one.
+    /// Swift adds an extra call to a function that is stored directly in an array.
     struct Check { let run: Rule.Check? }
 
     /// The rules with their conditions parsed. `uses` lists the rules in the condition of each.
@@ -25,7 +25,7 @@ package final class RuleSet: Sendable {
 
     let rules: [Rule]
     let steps: [Step]
-    /// Apart from `rules`, so that they fill few cache lines.
+    /// Stored separately from `rules`, so that they fill few cache lines.
     let checks: [Check]
     let conditions: [Condition]
     /// A rule with searches fails until enough of them are found.

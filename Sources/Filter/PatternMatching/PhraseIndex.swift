@@ -21,7 +21,7 @@ package final class PhraseIndex: Sendable {
 
     private static let headOctets = 3
     private static let root = 0
-    /// A text of this size reads most cache lines of the first two tables.
+    /// A scan of this many octets reads most cache lines of the first two tables.
     private static let prefetchOctetsLeast = 400
 
     /// By the hash of the first `headOctets`: how many octets, up to 8, all phrases with that head have.

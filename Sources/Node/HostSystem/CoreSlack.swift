@@ -10,7 +10,7 @@ package struct CoreSlack: Sendable {
         var all = Duration.zero
         var idle = Duration.zero
 
-        /// 100 without figures.
+        /// 100 if nothing was measured.
         var idlePercent: Double { all > .zero ? idle * 100 / all : 100 }
 
         static func - (new: Use, old: Use) -> Use { Use(all: new.all - old.all, idle: new.idle - old.idle) }
@@ -30,7 +30,7 @@ package struct CoreSlack: Sendable {
 
     static let interval = Duration.milliseconds(100)
     static let (step, longest) = (Duration.milliseconds(5), Duration.milliseconds(40))
-    /// The time doubles below the first, and halves above the second. On two cores, one tick of the kernel is 5 %.
+    /// The wait doubles below `busy` and halves above `spare`. On two cores, the kernel counts idle time in steps of 5 %.
     static let idlePercents = (busy: 10.0, spare: 15.0)
     /// If the node has a smaller share of a busy machine, the load is that of its neighbours.
     static let ownPercentLeast = 25

@@ -161,7 +161,7 @@ extension Configuration {
             Setting("group", \.group, .shortName, "Group that the node switches to.", .needsRestart)
             Setting(
                 "event-loops", optional: \.eventLoopCount, .count(1...1024),
-                "Number of threads for sessions and deliveries. Default: one for each CPU, or a quarter fewer with the filter.",
+                "Number of threads for sessions and deliveries. Default: one for each CPU; a quarter fewer if the filter is on.",
                 .example("4"),
                 .needsRestart, .perNode)
         }

@@ -21,7 +21,7 @@ struct CornerSearch {
     private static let stretchMost = 4
     /// One square of a code can be this many times as wide as another.
     private static let perspectiveMost = 2
-    /// One square is enough if it has this fraction of the picture's width. The others may touch its border.
+    /// One square is enough if the picture is at most this many times as wide. The others may touch its border.
     private static let largeShare = 12
 
     private let bitmap: Bitmap

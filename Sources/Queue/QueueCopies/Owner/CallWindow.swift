@@ -47,7 +47,7 @@ extension HolderLink {
         window.map { $0.hasRoom && ($0.batches.isEmpty || $0.nextAt <= now || hasFullBatch) } ?? true
     }
 
-    /// Whether the link waits for more jobs, because all its clients have the time, or the next message is near.
+    /// Whether the link waits for more jobs, because all its clients can wait, or another message is expected soon.
     func isGathering(at now: Timestamp) -> Bool {
         (urgent.isEmpty ? !later.isEmpty && now < laterDueAt : urgent.allSatisfy { now < $0.dueAt })
             && urgent.count + later.count < CallWindow.gatheredJobsMost && !hasFullBatch && !term.hasWork

@@ -5,10 +5,10 @@ import Timers
 
 /// How an owner ends a term whose holder has not answered.
 extension CopyingStore {
-    /// During a vote, the owner asks a living holder again after this time.
+    /// During a vote, the owner asks a living holder again after at least this time.
     static let requestInterval = Duration.seconds(1)
 
-    /// Asks the cluster for the verdict, and meanwhile the holder. Returns nil if the holder has answered.
+    /// Asks the cluster for the verdict, and keeps asking the holder to void the term. Returns nil if the holder has answered.
     ///
     /// † On a slow disk, a vote can take longer than the holder waits. The holder may be reached sooner, such as on a detour.
     func vote(_ index: Int) async -> Verdict? {

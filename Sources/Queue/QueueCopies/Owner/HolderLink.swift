@@ -52,7 +52,7 @@ struct HolderLink {
     var tally = Tally()
     /// A client or an operator waits for these.
     var urgent: [Job] = []
-    /// While new mail has slack, the jobs of `later` wait this long for the next message.
+    /// Until then, the jobs of `later` wait for the next message.
     var laterDueAt = Timestamp.longAgo
     /// The waiters of the urgent jobs that are being sent.
     var sending: [Countdown] = []
