@@ -34,6 +34,7 @@ let ground: [Target] = [
     cLibrary("CPSL"),
     cLibrary("CSeccomp"),
     cLibrary("CSpawn"),
+    cLibrary("CTCMalloc"),
     cLibrary("CZlib"),
     cLibrary("CCurl"),
     cLibrary("CLDAP"),
@@ -574,7 +575,7 @@ let programs: [Target] = [
         "chapped",
         on: [
             "Cryptography", "FileInspection", "HostSystem", "NodeConfiguration", "RelayNode", "SmallFiles",
-            arguments,
+            "CTCMalloc", arguments,
         ]),
     // It links each service that has admin operations, so that a service can declare its routes in its own file.
     program(

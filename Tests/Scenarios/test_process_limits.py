@@ -1,10 +1,21 @@
-"""A node that runs out of threads, open files or memory, or exits while a thread works."""
+"""A node that runs out of threads, open files or memory, or exits while a thread works; and how it gets its memory."""
 
+import base64
+import contextlib
+import ctypes
+import email
+import email.policy
+import io
 import os
+import random
+import re
 import resource
+import smtplib
 import threading
+import zipfile
+from pathlib import Path
 
-from harness import HOST, REMOTE, wait_for
+from harness import HOST, PATIENCE, REMOTE, mail, wait_for
 from test_webhooks_and_usage import Endpoint, add_customer, send
 
 
@@ -72,6 +83,84 @@ def test_large_mail_waits_for_memory_while_small_and_incoming_mail_passes(world)
     goes_on.set()
     wait_for(lambda: len(world.remote.arrivals(large)) == len(domains), "all large messages")
     assert not node.events(kind="deferral")
+
+
+def page_faults(node, thread):
+    tasks = Path(f"/proc/{node.process.pid}/task").iterdir()
+    return next(int((task / "stat").read_text().split()[9]) for task in tasks if (task / "comm").read_text() == f"{thread}\n")
+
+
+@contextlib.contextmanager
+def without_huge_pages():
+    """Child processes inherit PR_SET_THP_DISABLE."""
+    assert ctypes.CDLL(None).prctl(41, 1, 0, 0, 0) == 0
+    try:
+        yield
+    finally:
+        ctypes.CDLL(None).prctl(41, 0, 0, 0, 0)
+
+
+def test_the_writer_of_the_store_gets_memory_that_is_already_mapped(world):
+    with without_huge_pages():
+        node = world.node()
+    body = base64.encodebytes(random.Random(1).randbytes(150_000)).decode()
+
+    def send_all(count):
+        for _ in range(count):
+            assert node.send_until_final(body=body).accepted
+        return page_faults(node, "store-writer"), page_faults(node, "store-memory")
+
+    before, after = send_all(15), send_all(60)
+    assert after[0] - before[0] < 60 * len(body) / resource.getpagesize() / 4
+    assert after[1] > before[1]
+
+
+def heap_kibibytes(node, flag=""):
+    """The anonymous memory in the mappings that have this flag."""
+    mappings = re.findall(r"^Anonymous: +(\d+).*?^VmFlags:([^\n]*)", Path(f"/proc/{node.process.pid}/smaps").read_text(), re.M | re.S)
+    return sum(int(size) for size, flags in mappings if flag in flags)
+
+
+def test_the_heap_asks_for_huge_pages_and_shrinks_after_a_burst(world):
+    node = world.node()
+    if Path("/sys/kernel/mm/transparent_hugepage").exists():
+        assert heap_kibibytes(node, " hg") > 2000
+    before = heap_kibibytes(node)
+    with contextlib.ExitStack() as sessions:
+        for _ in range(800):
+            client = sessions.enter_context(contextlib.closing(smtplib.SMTP(node.host, 25, "client.example", PATIENCE, (HOST, 0))))
+            client.ehlo()
+            client.mail("anna@demo.example")
+            client.rcpt("bob@demo.example")
+            assert client.docmd("DATA")[0] == 354
+            client.send(b"Subject: Unfinished\r\n\r\n" + (b"x" * 78 + b"\r\n") * 2500)
+        wait_for(lambda: heap_kibibytes(node) > before + 120_000, "the memory for the messages")
+        peak = heap_kibibytes(node)
+    wait_for(lambda: heap_kibibytes(node) < peak - 50_000, "the return of the memory", 30 + PATIENCE)
+
+
+def test_the_heap_reserves_no_addresses_if_they_are_limited(world):
+    node = world.node(start=False)
+    node.wrapper = ["prlimit", f"--data={1 << 40}"]
+    node.start()
+    assert heap_kibibytes(node, " hg") == 0
+
+
+def test_an_inspection_process_gives_the_memory_of_a_large_file_back(world):
+    node = world.node()
+    message = email.message_from_bytes(mail.letter("sam@client.example", ["anna@demo.example"]), policy=email.policy.SMTP)
+    with zipfile.ZipFile(archive := io.BytesIO(), "w") as stored:
+        stored.writestr("notes.txt", b"notes\n" * 2_000_000)
+    message.add_attachment(archive.getvalue(), "application", "zip", filename="notes.zip")
+    node.send_until_final(content=message.as_bytes())
+    children = " ".join(path.read_text() for path in Path(f"/proc/{node.process.pid}/task").glob("*/children")).split()
+    worker, = (child for child in children if "--inspect-files" in Path(f"/proc/{child}/cmdline").read_text())
+
+    def freed_kibibytes():
+        status = dict(line.split()[:2] for line in Path(f"/proc/{worker}/status").read_text().splitlines() if line.startswith("Vm"))
+        return int(status["VmPeak:"]) - int(status["VmSize:"])
+
+    wait_for(lambda: freed_kibibytes() > 10_000, "the return of the memory")
 
 
 def test_a_thread_that_uses_openssl_during_the_exit_does_not_crash_the_node(world):

@@ -32,6 +32,7 @@ struct Chapped: ParsableCommand {
 
     static func main() {
         InspectionWorker.runIfRequested()
+        Heap.prepare()
         OpenSSLLifetime.extendPastExit()
         Signals.ignoreRequests()
         RelayNode.sizeSharedThreads()
@@ -92,7 +93,7 @@ struct Chapped: ParsableCommand {
         execv("/proc/self/exe", CommandLine.unsafeArgv)
     }
 
-    /// Runs `work` in a task and blocks the main thread until it ends.
+    /// Runs `work` in a task and blocks the main thread until it ends. Meanwhile that thread returns unused memory.
     private func waitHere(
         for work: @escaping @Sendable () async throws(NodeError) -> Void
     ) throws(NodeError) {
@@ -102,7 +103,8 @@ struct Chapped: ParsableCommand {
             do throws(NodeError) { try await work() } catch { failure.withLock { $0 = error } }
             isOver.signal()
         }
-        isOver.wait()
+        var heap = Heap()
+        while isOver.wait(timeout: .now() + 1) == .timedOut { heap.returnUnusedMemory() }
         if let failure = failure.withLock({ $0 }) { throw failure }
     }
 }

@@ -35,6 +35,7 @@ final class Writer: @unchecked Sendable {
     private var removals = 0
     private var removed: [QueueID] = []
     private var octetsSinceLook = 0
+    private let memory = MemorySupply()
     private var pause: Duration = .zero
     private var target = BatchTarget()
     private var pace: ChunkPace
@@ -316,6 +317,7 @@ final class Writer: @unchecked Sendable {
     // MARK: Space and sickness
 
     private func wrote(_ octets: Int) {
+        memory.used(octets)
         octetsSinceLook += octets
         guard octetsSinceLook >= space.lookEveryOctets else { return }
         octetsSinceLook = 0

@@ -66,6 +66,7 @@ class Node:
         self.etc.mkdir(parents=True)
         self.process = None
         self.memory_limit = None
+        self.wrapper = []
         (self.folder / "faults").write_bytes(bytes(32))
         self.environment = os.environ | {
             "LD_PRELOAD": str(world.path / "preloaded.so"),
@@ -114,7 +115,7 @@ class Node:
 
     def launch(self, *arguments):
         assert not self.is_running
-        words = [program("chapped"), *(arguments or ("--config", self.config))]
+        words = [*self.wrapper, program("chapped"), *(arguments or ("--config", self.config))]
         if self.memory_limit:
             # Only the node sees these files, and the kernel enforces nothing.
             pretend = "mount -t tmpfs none $0 && mkdir $0/memory && echo $1 | tee $0/memory.max > $0/memory/memory.limit_in_bytes"

@@ -7,7 +7,7 @@ import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
-ALLOCATOR = re.compile(r"(malloc|calloc|realloc|posix_memalign|aligned_alloc|memalign)(@.*|'\d+)?")
+ALLOCATOR = re.compile(r"((tc_)?(malloc|calloc|realloc|posix_memalign|aligned_alloc|memalign)|tc_new.*|operator new.*)(@.*|'\d+)?")
 
 
 class Profile:
