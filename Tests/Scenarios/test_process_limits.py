@@ -58,6 +58,20 @@ def test_a_check_of_dns_records_does_not_end_a_node_with_few_free_files(world):
     wait_for(lambda: node.get("domains/acme.example/records"), "the records")
 
 
+def test_the_status_names_unused_cores_and_a_limit_of_files_that_is_enough(world):
+    node = world.node(start=False)
+    node.environment["CHAPPE_CORES"] = "16"
+    node.wrapper = ["prlimit", "--nofile=256"]
+    node.start()
+    node.await_problem("uses only 8 of 16 cores")
+    advised = re.search(r"(\d+) open files", node.log.read_text())[1]
+    node.stop()
+    node.log.write_text("")
+    node.wrapper = ["prlimit", f"--nofile={advised}"]
+    node.start()
+    assert "LimitNOFILE" not in node.log.read_text()
+
+
 def test_large_mail_waits_for_memory_while_small_and_incoming_mail_passes(world):
     node = world.node(start=False)
     node.memory_limit = 512 << 20

@@ -7,6 +7,8 @@ package struct Cores: Sendable, Equatable {
 
     /// A core needs about 4 threads and 8 files. The rest is for requests and connections.
     static let (threadsEach, filesEach) = (8, 32)
+    /// With this many, DNS lookups get all their sockets too.
+    private static let filesAdvisedEach = 512
 
     package static let usable = offered.withinLimits(read: ControlGroups.read)
 
@@ -20,7 +22,7 @@ package struct Cores: Sendable, Equatable {
         guard usable == offered else {
             return "the node uses only \(usable.count) of \(offered.count) cores; allow it at least "
                 + "\(offered.count * threadsEach) threads (TasksMax, pids.max, ulimit -u) "
-                + "and \(offered.count * filesEach) open files (LimitNOFILE, ulimit -n)"
+                + "and \(offered.count * filesAdvisedEach) open files (LimitNOFILE, ulimit -n)"
         }
         guard let stated, Cores(stated: stated) == nil else { return nil }
         return "\(variable) is ignored: set it to a whole number from 1 to \(allowed.upperBound)"
@@ -34,7 +36,7 @@ package struct Cores: Sendable, Equatable {
     package var count: Int { Int(capacity.rounded(.up)) }
 
     package var eventLoops: Int { count }
-    /// The filter needs a quarter of the cores or more. Fewer loops handle more events in each turn.
+    /// For a node with the filter on, which needs a quarter of the cores or more. Fewer loops handle more events in each turn.
     package var eventLoopsBesideFilter: Int { max(1, count - quarter) }
     /// DNS is about a sixth of a gateway's work.
     package var resolverThreads: Int { min(quarter, 16) }

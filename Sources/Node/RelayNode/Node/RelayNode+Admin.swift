@@ -232,7 +232,8 @@ extension RelayNode: AdminBackend, HealthSource {
             problems.append(problem)
         }
         problems += memoryBound.problems
-        problems += resolver.warnings.map { .init(.degraded, $0, isAdvisory: true) }
+        let warnings = resolver.warnings + [Cores.warning].compactMap(\.self)
+        problems += warnings.map { .init(.degraded, $0, isAdvisory: true) }
         return problems + Self.problems(held: dispatcher.status.heldForReview) + services.problems
     }
 
