@@ -365,14 +365,18 @@ _scan.document:
   in: file-text
   pattern: '[a-z]{4}'
 
-# These words also accompany an invoice or a credit note, with a code that leads to the sender's site and is never mentioned.
+_scan.mention:
+  in: qr-text
+  words: [the|this|den|dem|diesen|diesem|le|ce|du code, el|este|del código]
+
+# Invoices and credit notes have these words too. They do not count there, if the code leads to the sender's site and no text refers to "the code".
 _scan.trouble:
   in: qr-text
   words: [failed|declined|unpaid|penalty|fine|toll|customs|held|suspended|paused|disconnection|refund|redelivery, your card details,
     fehlgeschlagen|abgelehnt|pausiert|gesperrt|sperrung|bußgeld|verwarnungsgeld|zoll|zollgebühr|nachporto|erstattung|rücklastschrift|kreditkarte,
     échoué|refusé|rejeté|impayé|impayée|amende|majoration|péage|douane|suspendu|coupure|remboursement,
     devuelto|rechazado|fallido|impagado|multa|sanción|recargo|peaje|aduana|retenido|corte|suspensión|reembolso]
-  when: _qr.scan or _qr.foreign or not (authenticated and _scan.document)
+  when: _qr.scan or _scan.mention or _qr.foreign or not (authenticated and _scan.document)
 
 # A service welcomes a new user or offers its app, with a code that leads to its own site.
 _scan.welcome:
