@@ -106,7 +106,7 @@ def page_faults(node, thread):
 
 @contextlib.contextmanager
 def without_huge_pages():
-    """Child processes inherit PR_SET_THP_DISABLE."""
+    """With huge pages, any thread has few page faults. Child processes inherit PR_SET_THP_DISABLE."""
     assert ctypes.CDLL(None).prctl(41, 1, 0, 0, 0) == 0
     try:
         yield

@@ -2,14 +2,14 @@ import Glibc
 import Synchronization
 import Threads
 
-/// Has the kernel provide the memory that RocksDB's write buffers will take next, so that the writer need not do that.
+/// Pre-faults the memory that RocksDB's write buffers will take next, so that the writer has fewer page faults.
 ///
 /// The first use of a page costs more than the copy into it. A second thread therefore takes a few blocks from `malloc`,
 /// has their pages mapped, and frees them. tcmalloc gives such blocks to the next thread that asks (decision 58).
-/// It belongs to the writer's thread.
+/// Only the writer's thread may call `used`.
 final class MemorySupply {
     /// A write buffer grows by blocks of at most this size.
-    static let blockOctets = 1 << 20
+    private static let blockOctets = 1 << 20
     private static let blockCount = 3
     /// `MADV_POPULATE_WRITE` of Linux 5.14, which Glibc's module lacks.
     private static let populateWrite: Int32 = 23

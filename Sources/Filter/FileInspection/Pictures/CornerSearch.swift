@@ -5,7 +5,7 @@
 /// with the library's own edges, and is content with two rows and two columns through two of the squares.
 struct CornerSearch {
     /// The shade of a code's squares.
-    enum Ink: CaseIterable { case dark, light }
+    enum Ink { case dark, light }
 
     /// From the start of the first bar to the end of the last, in `unit`s.
     private typealias Crossing = (span: Range<Int>, ink: Ink)

@@ -52,7 +52,7 @@ final class WorkerProcess: Sendable {
         defer { close(far) }
         // The node's environment may contain secrets.
         var variables = ["TZ": "UTC0", "SWIFT_BACKTRACE": "enable=no"]
-        // This puts glibc's malloc before the node's, which would keep the memory and the addresses of a large file.
+        // The worker uses glibc's malloc. After a large file, tcmalloc would keep the memory and its addresses.
         variables["LD_PRELOAD"] = "libc.so.6"
         variables["LD_LIBRARY_PATH"] = getenv("LD_LIBRARY_PATH").map { String(cString: $0) }
         do { return try ChildProcess(command, environment: variables, input: far, output: nil) } catch {
