@@ -183,7 +183,7 @@ extension CopyHolder {
     {
         // The owner may have taken it over from this node, which would drop it after taking it back.
         let mayAdd =
-            operation.kind == .put && context.store.intakeRefusal == nil && own.hasRight(to: operation.id)
+            operation.kind == .put && context.store.intakeRefusal == nil && !own.mayBeTakenOver(operation.id)
             && (!operation.isPacked || context.store.packer != nil)
         return state.withLock { $0.apply(operation, from: owner, mayAdd: mayAdd, &changes) }
     }

@@ -67,6 +67,15 @@ package final class CopyingStore: QueueStore {
         state.withLock { $0.rightUntil(id) }.map { context.uptime() + OwnerTerm.margin < $0 } ?? true
     }
 
+    /// Whether this node may have to drop the message, because its holder has taken it over.
+    func mayBeTakenOver(_ id: QueueID) -> Bool {
+        let end = context.uptime() + OwnerTerm.margin
+        return state.withLock { state in
+            guard let rightUntil = state.rightUntil(id) else { return false }
+            return rightUntil <= end || state.entries[id].map { state.links[$0.link].term.isAlone } == true
+        }
+    }
+
     /// Whether a delivery of the message should wait for a holder's answer. That takes some seconds at most.
     package func risksRepeat(of id: QueueID) -> Bool {
         let now = context.uptime()

@@ -102,8 +102,9 @@ struct OwnerTerm: Sendable, Equatable {
     /// The term began before the owner's store was restored.
     let isRestored: Bool
     private(set) var zone = ""
-    /// The holder's promise, without the margin.
-    private(set) var rightUntil = Timestamp.longAgo
+    /// The part of the holder's promise that the owner uses, without the margin.
+    private var usableUntil = Timestamp.longAgo
+    private var lone = LoneRight()
     /// The holder must get a request that says that it lacks no change.
     private(set) var isHolderBehind = false
     /// See `CopyAnswer.isHandingOver`.
@@ -161,10 +162,13 @@ struct OwnerTerm: Sendable, Equatable {
         case .compareAgain: return isRunning ? beginComparison() : []
         case .pageDone(let next): turnPage(to: next)
         case .verdict(.takenOver, let isHolderGone):
-            rightUntil = .longAgo
+            (usableUntil, lone) = (.longAgo, LoneRight())
             return isHolderGone ? [.holdMessages, .end(isVoid: true)] : []
-        // Of two members, each may go on: the holder then delivers only if `take-over-after` says so.
-        case .verdict(.void, _), .verdict(.alone, _): return [.end(isVoid: true)]
+        case .verdict(.alone, let isHolderGone):
+            // Without `take-over-after`, one of two takes nothing over by time.
+            guard let patience = lone.patience, !isHolderGone else { return [.end(isVoid: true)] }
+            lone.votedAlone(patience: patience, now: now)
+        case .verdict(.void, _): return [.end(isVoid: true)]
         case .verdict(.undecided, _): break
         case .silentWhileIdle: if case .answered = contact { contact = .failing(since: now) }
         case .commandWaits: commandAt = now
@@ -172,7 +176,7 @@ struct OwnerTerm: Sendable, Equatable {
         case .refusedCopies: avoidedUntil = now + Self.avoidance
         case .holderMayBeBehind: isHolderBehind = true
         case .lostMajority:
-            if record.isTimed, isParked(at: now) { (parkedUntil, rightUntil) = (.longAgo, .longAgo) }
+            if record.isTimed, isParked(at: now) { (parkedUntil, usableUntil) = (.longAgo, .longAgo) }
         // † A holder that returns can take over by time before it learns of the leave.
         case .left: return record.isTimed && !isTakenOver ? void() : []
         }
@@ -190,10 +194,10 @@ struct OwnerTerm: Sendable, Equatable {
 
     /// † New terms count from before the call, because its answer may be lost.
     private mutating func prepareCall(_ patience: Duration?, _ now: Timestamp) -> [Action] {
-        calledAt = min(calledAt, now)
+        (calledAt, lone.patience) = (min(calledAt, now), patience)
         var needed = record
         if let patience {
-            rightUntil = min(rightUntil, max(parkedUntil, now + patience))
+            usableUntil = min(usableUntil, max(parkedUntil, now + patience))
             needed.isTimed = true
         }
         return isStored && needed == record ? [] : [.store(needed)]
@@ -206,7 +210,8 @@ struct OwnerTerm: Sendable, Equatable {
             if isParked(at: sentAt), answer.parkedFor == .zero { isHolderBehind = true }
             // † The promise counts from before the call.
             parkedUntil = sentAt + answer.parkedFor
-            rightUntil = max(patience.map { sentAt + $0 } ?? .forever, parkedUntil)
+            usableUntil = max(patience.map { sentAt + $0 } ?? .forever, parkedUntil)
+            lone.promisedUntil = usableUntil
             if answer.wantsEnd, !isRestored { state = .voiding }
             guard patience == nil, record.isTimed else { break }
             var untimed = record
@@ -214,7 +219,8 @@ struct OwnerTerm: Sendable, Equatable {
             return [.store(untimed)]
         case (.closed, .voiding), (.takenOver, .takenOver(answer.term, _)): break
         case (.closed, _): state = record.isVoiding && !isRestored ? .voiding : .closed
-        case (.takenOver, _): (state, rightUntil) = (.takenOver(term: answer.term, cursor: []), .longAgo)
+        case (.takenOver, _):
+            (state, usableUntil, lone) = (.takenOver(term: answer.term, cursor: []), .longAgo, LoneRight())
         }
         return []
     }
@@ -261,12 +267,14 @@ struct OwnerTerm: Sendable, Equatable {
         contact = .failing(since: since)
         if failure.isTimed || record.isTimed {
             // What is delivered from now on may be delivered again after a take-over.
-            rightUntil = min(rightUntil, max(parkedUntil, now + Self.margin * 4))
+            usableUntil = min(usableUntil, max(parkedUntil, now + Self.margin * 4))
         } else if state == .closed || state == .voiding {
             // A take-over needs this node's eviction, of which the other members would have told it.
-            rightUntil = .forever
+            usableUntil = .forever
         }
         let isGone = failure.holder == .gone
+        // The void is stored. Another vote changes nothing until the members change.
+        guard !isAlone || isGone || failure.hasOtherHolder else { return [] }
         guard failure.hasCopies, isGone || isVoidDue(failure, silence: now - since, now) else { return [] }
         if isTakenOver { return handle(.verdict(.takenOver, isHolderGone: isGone), now: now) }
         return isGone && failure.isAlone ? [.end(isVoid: true)] : void()
@@ -286,7 +294,7 @@ struct OwnerTerm: Sendable, Equatable {
         guard failure.holder != .slow || silence >= CopyCall.holderTimeout else { return false }
         // Right after a start, the link to the holder may not be up yet.
         let isRightEnding =
-            now + Self.margin * 3 >= rightUntil && (state != .closed || silence >= Self.margin * 3)
+            now + Self.margin * 3 >= usableUntil && (state != .closed || silence >= Self.margin * 3)
         let isLong = silence >= Self.holderPatience && !isParked(at: now) && failure.hasOtherHolder
         return isRightEnding || isLong || state == .voiding
     }
@@ -296,6 +304,10 @@ extension OwnerTerm {
     /// Whether copies are written in this term.
     var isRunning: Bool { state == .open || comparisonCursor != nil }
     var isTakenOver: Bool { if case .takenOver = state { true } else { false } }
+    /// See `LoneRight`.
+    var isAlone: Bool { lone.isGranted }
+    /// Until when the owner may deliver the messages of this term, without the margin.
+    var rightUntil: Timestamp { isAlone ? .forever : usableUntil }
     var isFailing: Bool { if case .failing = contact { true } else { false } }
     var comparisonCursor: [UInt8]? { if case .comparing(let cursor) = state { cursor } else { nil } }
     var hasWork: Bool { isHolderBehind || needsSingleCall || state != .open && state != .closed }

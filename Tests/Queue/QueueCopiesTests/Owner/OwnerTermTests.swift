@@ -134,6 +134,42 @@ struct OwnerTermTests {
         #expect(term.fails(3, .init(isTimed: isTimedNow)) == void)
     }
 
+    @Test("one of two that has its promise delivers alone at once, and still learns of a take-over")
+    func aloneWithPromise() {
+        var term = OwnerTerm.open()
+        let alone = OwnerTerm.Failure(hasOtherHolder: false)
+        term.at(1, .calling(patience: .seconds(5)))
+        #expect(term.fails(2, alone) == void)
+        #expect(term.at(2, .verdict(.alone, isHolderGone: false)) == [])
+        term.at(900, .calling(patience: .seconds(5)))
+        #expect(term.fails(900, alone) == [] && term.rightUntil == .forever)
+        #expect(term.at(901, .step) == [.voidAtHolder])
+        term.answer(901, CopyAnswer(state: .takenOver, term: 7))
+        #expect(term.rightUntil == .longAgo && term.isTakenOver)
+    }
+
+    @Test(
+        "after a start or a freeze, one of two waits for its holder as long as the holder would",
+        arguments: [(5, 30), (900, 900)], [true, false])
+    func aloneWithoutPromise(times: (patience: Int, wait: Int), wasFrozen: Bool) {
+        var term = wasFrozen ? OwnerTerm.open() : OwnerTerm(OwnerTerm.timed, isStored: true, restore: 0)
+        term.at(100, .calling(patience: .seconds(times.patience)))
+        for time in [0, times.wait - 1, times.wait] {
+            #expect(term.at(100 + time, .verdict(.alone, isHolderGone: false)) == [])
+            #expect(term.isAlone == (time == times.wait))
+        }
+    }
+
+    @Test("a lone owner's term ends if the holder is evicted, or takes nothing over by time")
+    func aloneEnds() {
+        var (timed, untimed) = (OwnerTerm.open(), OwnerTerm.open())
+        timed.at(1, .calling(patience: .seconds(5)))
+        timed.at(2, .verdict(.alone, isHolderGone: false))
+        #expect(timed.fails(3, .init(holder: .gone, isAlone: true)) == [.end(isVoid: true)])
+        untimed.at(1, .calling(patience: nil))
+        #expect(untimed.at(2, .verdict(.alone, isHolderGone: false)) == [.end(isVoid: true)])
+    }
+
     @Test("without a take-over by time, the owner delivers on, and voids only for another holder")
     func untimed() {
         var term = OwnerTerm(LinkRecord(term: 7, restore: 0), isStored: true, restore: 0)
