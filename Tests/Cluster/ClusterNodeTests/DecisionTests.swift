@@ -226,6 +226,10 @@ struct DecisionTests {
             MemberHealth.problems(of: [MemberHealth(name: "n2", state: .dead), neverLinked]).map(\.what) == [
                 cutOff
             ])
+        let start = MemberHealth.problems(of: [
+            MemberHealth(name: "n2", state: .dead, wasEverLinked: false), neverLinked,
+        ])
+        #expect(start.map { $0.advice?.hasPrefix("start them; if they are running, check") } == [true])
     }
 
     @Test("a member that has never answered is reported once its link has been down for long")

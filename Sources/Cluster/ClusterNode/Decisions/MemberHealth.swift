@@ -25,12 +25,14 @@ struct MemberHealth: Sendable {
         let silent = others.filter(\.isSilent).map(\.name).sorted()
         let expected = others.count { $0.state != .left }
         guard 2 * silent.count > expected + 1 else { return others.compactMap(\.problem) }
+        // After a stop of the whole cluster, the first node to start has reached none of them.
+        let mayBeStopped = others.allSatisfy { !$0.isSilent || !$0.wasEverLinked }
         let isolation = NodeStatus.Problem(
             .degraded,
-            "gets no answer from \(silent.count) of the \(expected) other members "
-                + "(\(silent.joined(separator: ", "))): this node is probably cut off from them",
-            advice:
-                "check the network and the firewall of this node, and run `chappe members` on another one; "
+            "gets no answer from \(silent.count) of the \(expected) other members (\(silent.joined(separator: ", "))): "
+                + (mayBeStopped ? "if they are running, " : "") + "this node is probably cut off from them",
+            advice: (mayBeStopped ? "start them; if they are running, " : "")
+                + "check the network and the firewall of this node, and run `chappe members` on another one; "
                 + "do not evict members from here"
         ).alerting(.memberDown, about: silent)
         return [isolation] + others.filter { !$0.isSilent }.compactMap(\.problem)
