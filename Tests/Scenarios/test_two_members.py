@@ -1,9 +1,10 @@
-"""Two members with `take-over-after`, which may each go on without the other."""
+"""Two members, of which one goes on without the other."""
 
 import time
 
 from harness import wait_for
-from test_copies import await_copies, await_deferral, expect_once, queue_copied, queued, status_shows
+from test_copies import await_copies, await_deferral, copies, expect_once, queue_copied, queued, status_shows
+from test_take_over import start_together
 
 WAITS = "may have taken the mail over"
 
@@ -31,7 +32,7 @@ def test_an_owner_that_returns_while_its_holder_is_down_waits_for_it(world):
     end = time.monotonic() + 12
     while time.monotonic() < end:
         owner.run("queue", "retry", "--all", "--yes", "--reason", "scenario")
-    assert status_shows(owner, WAITS)
+    wait_for(lambda: status_shows(owner, WAITS) and "delivers the mail within" in owner.run("status").stdout, "the warning")
     holder.start()
     wait_for(lambda: not queued(owner), "the owner's drops")
     assert not any(map(world.mailboxes.arrivals, (kept, deleted)))
@@ -63,4 +64,64 @@ def test_after_a_partition_each_message_is_queued_on_one_member_and_has_a_copy(w
     wait_for(lambda: (queued(first), queued(second)) == (len(others), len(own)), "the drops")
     await_copies(first, [second], len(others))
     await_copies(second, [first], len(own))
+    expect_once(world, own + others, nodes)
+
+
+def test_a_running_owner_delivers_its_copied_mail_when_the_holder_dies(world):
+    owner, holder = world.cluster(2, "take-over-after: 15m")
+    sent = queue_copied(world, owner, [holder])
+    holder.kill()
+    expect_once(world, sent, [owner])
+
+
+def join_after_death(world, settings):
+    owner, holder = world.cluster(2, settings)
+    new = world.node(settings, start=False).start(ready=False)
+    sent = queue_copied(world, owner, [holder])
+    holder.kill()
+    wait_for(lambda: owner.sees()[holder.name] == "dead", "the death")
+    world.join(new, owner)
+    return owner, new, sent
+
+
+def test_a_member_that_joins_a_lone_owner_gets_copies_of_its_mail(world):
+    owner, new, sent = join_after_death(world, "take-over-after: 15m")
+    wait_for(lambda: copies(new) >= len(sent), "the copies")
+    expect_once(world, sent, [owner])
+
+
+def test_a_member_that_joins_while_the_holder_is_dead_stops_no_mail(world):
+    owner, _, sent = join_after_death(world, "")
+    wait_for(lambda: status_shows(owner, "a new etcd needs an answer"), "the take-over by time")
+    # A promise with a time would end within this one.
+    time.sleep(6)
+    expect_once(world, sent, [owner])
+
+
+def test_a_lone_owner_recovers_no_mail_that_its_holder_has_taken_over(world):
+    owner, holder = nodes = world.cluster(2, "take-over-after: 5s")
+    [message] = sent = queue_copied(world, owner, [holder], count=1)
+    await_deferral(owner, message)
+    holder.must("queue", "delete", message.id, "--all-nodes", "--yes", "--reason", "scenario")
+    world.cut(owner)
+    await_take_over(holder, sent)
+    assert owner.run("dropped", "recover", message.id).stdout == "0 messages recovered\n"
+    world.heal()
+    wait_for(lambda: owner.events(action="copies-were-taken-over"), "the meeting")
+    holder.must("dropped", "recover", message.id)
+    expect_once(world, sent, nodes)
+
+
+def test_both_crash_while_they_meet_after_a_partition(world):
+    first, second = nodes = world.cluster(2, "take-over-after: 5s")
+    own, others = queue_copied(world, first, [second]), queue_copied(world, second, [first])
+    world.cut(first)
+    await_take_over(second, own)
+    await_take_over(first, others)
+    world.heal()
+    wait_for(lambda: min(map(queued, nodes)) < len(own + others), "the first drop")
+    for node in nodes:
+        node.kill()
+    start_together(nodes)
+    wait_for(lambda: (queued(first), queued(second)) == (len(others), len(own)), "the drops")
     expect_once(world, own + others, nodes)

@@ -1014,7 +1014,7 @@ pace:
 copies: prefer
 
 # Silence after which other members deliver this node's mail. Default: 5s with etcd; otherwise only after `chappe
-# force-leave`. One of two members waits 5s more.
+# force-leave`. One of two members waits 5s more. If it starts alone, its own earlier mail also waits this long.
 #take-over-after: 15m              # [restart]
 
 # Use of etcd. auto: in a new cluster of three or more; none: not until `chappe coordinator auto`; etcd: always.

@@ -91,7 +91,7 @@ extension Configuration {
                 """, .shownBefore("dns"))
             Setting(
                 "take-over-after", optional: \.takeOverAfter, .duration(from: "5s", to: "7d"),
-                "Silence after which other members deliver this node's mail. Default: 5s with etcd; otherwise only after `chappe force-leave`. One of two members waits 5s more.",
+                "Silence after which other members deliver this node's mail. Default: 5s with etcd; otherwise only after `chappe force-leave`. One of two members waits 5s more. If it starts alone, its own earlier mail also waits this long.",
                 .example("15m"), .needsRestart, .shownBefore("dns"))
             Setting(
                 "coordinator", \.coordinator, .choice,

@@ -69,6 +69,8 @@ extension CopyService: MailOwnership {
         return holder.map(context.name(of:))
     }
 
+    package func isAlone(with id: QueueID) -> Bool { store.state.withLock { $0.isAlone(with: id) } }
+
     /// Whether copies are about to become this node's own mail. A change of its queue does not cover them yet.
     package var isTakingOver: Bool {
         holder.state.withLock { state in

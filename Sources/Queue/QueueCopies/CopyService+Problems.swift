@@ -60,9 +60,9 @@ extension CopyService {
         let now = context.uptime()
         let links = store.state.withLock { state in
             state.links.filter { $0.term.isFailing && $0.term.rightUntil < now && $0.hasCopies }
-                .map { ($0.holder, $0.tally.all - $0.tally.finished) }.filter { $0.1 > 0 }
+                .map { ($0.holder, $0.tally.all - $0.tally.finished, $0.term.aloneAt) }.filter { $0.1 > 0 }
         }
-        return links.map { holder, count in
+        return links.map { holder, count, aloneAt in
             let isMember = context.member(holder) != nil
             let what =
                 "\(count.counted("message waits", "messages wait")), because "
@@ -74,11 +74,14 @@ extension CopyService {
                         "start the members that are down; if several are lost for good, see runbooks/copies.md"
                 ).alerting(.waitingMail, about: [context.name(of: holder)])
             }
-            return NodeStatus.Problem(
-                .degraded, what,
-                advice:
-                    "start that member or most of the others, or repair the link; if several are lost for good, see runbooks/copies.md"
-            ).alerting(.waitingMail, about: [context.name(of: holder)])
+            let advice =
+                aloneAt.map {
+                    "start that member, or repair the link; otherwise this node delivers the mail within "
+                        + Int(max(0, $0.milliseconds - now.milliseconds) / 60_000 + 1).counted("minute")
+                }
+                ?? "start that member or most of the others, or repair the link; if several are lost for good, see runbooks/copies.md"
+            return NodeStatus.Problem(.degraded, what, advice: advice).alerting(
+                .waitingMail, about: [context.name(of: holder)])
         }
     }
 

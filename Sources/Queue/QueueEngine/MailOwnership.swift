@@ -8,6 +8,9 @@ package protocol MailOwnership: Sendable {
     /// The name of the message's holder, if that may have taken it over.
     func possibleNewOwner(of id: QueueID) -> String?
 
+    /// Whether this node delivers the message as one of two, although its holder may take it over.
+    func isAlone(with id: QueueID) -> Bool
+
     /// Sends the changes that are waiting. Returns the names of the holders that have not stored them.
     func flush() async -> [String]
 }

@@ -135,7 +135,9 @@ package final class DroppedMail: Service {
             let meant = envelopes.filter {
                 isOnPurpose || !($0.droppingMember == Self.erasure || $0.isLeftover)
             }
-            let own = meant.map(\.id).filter { ownership?.possibleNewOwner(of: $0) == nil }
+            let own = meant.map(\.id).filter {
+                ownership?.possibleNewOwner(of: $0) == nil && ownership?.isAlone(with: $0) != true
+            }
             return try await dispatcher.recover(own, author)
         }
     }

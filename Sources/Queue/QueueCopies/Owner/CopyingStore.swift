@@ -71,8 +71,7 @@ package final class CopyingStore: QueueStore {
     func mayBeTakenOver(_ id: QueueID) -> Bool {
         let end = context.uptime() + OwnerTerm.margin
         return state.withLock { state in
-            guard let rightUntil = state.rightUntil(id) else { return false }
-            return rightUntil <= end || state.entries[id].map { state.links[$0.link].term.isAlone } == true
+            state.rightUntil(id).map { $0 <= end || state.isAlone(with: id) } ?? false
         }
     }
 

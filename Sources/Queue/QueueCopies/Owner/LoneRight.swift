@@ -8,17 +8,29 @@ struct LoneRight: Sendable, Equatable {
     static let waitShortest = Duration.seconds(30)
 
     /// The owner's `take-over-after`, from its last call.
-    var patience: Duration?
-    /// The end of the holder's last promise to this process.
+    private(set) var patience: Duration?
+    /// The holder takes nothing over before this time.
     var promisedUntil = Timestamp.longAgo
-    private var waitsUntil = Timestamp.forever
+    /// The holder had no copies before the next call.
+    var isHolderEmpty = false
+    /// Nil until the owner has voted alone.
+    private(set) var waitsUntil: Timestamp?
     private(set) var isGranted = false
 
-    /// Call it after each vote that only this member has answered.
+    /// An idle owner makes no calls, so its promise has ended. But the time of a first copy only begins with its call.
+    mutating func calling(patience: Duration?, now: Timestamp) {
+        self.patience = patience
+        if exchange(&isHolderEmpty, with: false), let patience { promisedUntil = now + patience }
+    }
+
+    /// Call it after a vote that only this member has answered.
     ///
     /// † After a start or a freeze, the holder may have delivered the mail. The owner then waits as long as the holder would.
     mutating func votedAlone(patience: Duration, now: Timestamp) {
-        waitsUntil = min(waitsUntil, now + max(patience, Self.waitShortest))
-        if now - HolderTerm.reconnectTime < promisedUntil || now >= waitsUntil { isGranted = true }
+        let hasPromise = now - HolderTerm.reconnectTime < promisedUntil
+        waitsUntil = waitsUntil ?? now + (hasPromise ? .zero : max(patience, Self.waitShortest))
+        endWait(now: now)
     }
+
+    mutating func endWait(now: Timestamp) { isGranted = waitsUntil.map { $0 <= now } ?? false }
 }

@@ -58,6 +58,9 @@ struct OwnerState {
         return entries[id].flatMap { $0.mayBeAtHolder ? links[$0.link].term.rightUntil : nil }
     }
 
+    /// Whether the message belongs to a term in which the owner delivers alone.
+    func isAlone(with id: QueueID) -> Bool { entries[id].map { links[$0.link].term.isAlone } ?? false }
+
     /// Whether the owner seems cut off, so that a take-over would repeat a delivery that begins now.
     func risksRepeat(of id: QueueID, now: Timestamp) -> Bool {
         guard let entry = entries[id], entry.copy == .synced else { return false }
@@ -74,7 +77,10 @@ struct OwnerState {
     mutating func set(_ id: QueueID, to entry: CopyEntry?) {
         let old =
             if let entry { entries.updateValue(entry, forKey: id) } else { entries.removeValue(forKey: id) }
-        if let entry { links[entry.link].tally.count(entry, 1) }
+        if let entry {
+            if !links[entry.link].hasCopies { links[entry.link].term.gainFirstMessage() }
+            links[entry.link].tally.count(entry, 1)
+        }
         guard let old else { return }
         links[old.link].tally.count(old, -1)
         if entry == nil { links[old.link].altered.remove(id) }

@@ -183,6 +183,9 @@ struct OwnerTerm: Sendable, Equatable {
         return []
     }
 
+    /// The term had no messages, and gets one now.
+    mutating func gainFirstMessage() { lone.isHolderEmpty = state == .open }
+
     private var nextCall: Action {
         switch state {
         case .closed: .open
@@ -194,7 +197,8 @@ struct OwnerTerm: Sendable, Equatable {
 
     /// † New terms count from before the call, because its answer may be lost.
     private mutating func prepareCall(_ patience: Duration?, _ now: Timestamp) -> [Action] {
-        (calledAt, lone.patience) = (min(calledAt, now), patience)
+        calledAt = min(calledAt, now)
+        lone.calling(patience: patience, now: now)
         var needed = record
         if let patience {
             usableUntil = min(usableUntil, max(parkedUntil, now + patience))
@@ -263,9 +267,10 @@ struct OwnerTerm: Sendable, Equatable {
 
     /// † The copies of a silent holder become void before others are made, so that it never delivers them.
     private mutating func fail(_ failure: Failure, _ now: Timestamp) -> [Action] {
+        let isTimed = failure.isTimed && !staysUntimed || record.isTimed
         let since = if case .failing(let since) = contact { since } else { now }
         contact = .failing(since: since)
-        if failure.isTimed || record.isTimed {
+        if isTimed {
             // What is delivered from now on may be delivered again after a take-over.
             usableUntil = min(usableUntil, max(parkedUntil, now + Self.margin * 4))
         } else if state == .closed || state == .voiding {
@@ -273,8 +278,9 @@ struct OwnerTerm: Sendable, Equatable {
             usableUntil = .forever
         }
         let isGone = failure.holder == .gone
-        // The void is stored. Another vote changes nothing until the members change.
-        guard !isAlone || isGone || failure.hasOtherHolder else { return [] }
+        lone.endWait(now: now)
+        // The void is stored. If a member has joined, the end of the term gives the mail a second copy again.
+        if isAlone, !isGone { return failure.hasOtherHolder ? [.end(isVoid: true)] : [] }
         guard failure.hasCopies, isGone || isVoidDue(failure, silence: now - since, now) else { return [] }
         if isTakenOver { return handle(.verdict(.takenOver, isHolderGone: isGone), now: now) }
         return isGone && failure.isAlone ? [.end(isVoid: true)] : void()
@@ -304,8 +310,12 @@ extension OwnerTerm {
     /// Whether copies are written in this term.
     var isRunning: Bool { state == .open || comparisonCursor != nil }
     var isTakenOver: Bool { if case .takenOver = state { true } else { false } }
+    /// A silent holder that takes nothing over by time gets no new terms. They would stop the owner's deliveries.
+    var staysUntimed: Bool { isFailing && usableUntil == .forever }
     /// See `LoneRight`.
     var isAlone: Bool { lone.isGranted }
+    /// When the owner will deliver alone, if it waits for that.
+    var aloneAt: Timestamp? { isAlone ? nil : lone.waitsUntil }
     /// Until when the owner may deliver the messages of this term, without the margin.
     var rightUntil: Timestamp { isAlone ? .forever : usableUntil }
     var isFailing: Bool { if case .failing = contact { true } else { false } }
@@ -316,7 +326,8 @@ extension OwnerTerm {
 
     /// Whether a holder that may take over by time owes an answer. That ends with the owner's right to deliver.
     func isLate(at now: Timestamp) -> Bool {
-        record.isTimed && !isParked(at: now) && calledAt < recently(now) && now + Self.margin < rightUntil
+        record.isTimed && !isParked(at: now) && !isAlone && calledAt < recently(now)
+            && now + Self.margin < rightUntil
     }
 
     func hasJustAnswered(at now: Timestamp) -> Bool {

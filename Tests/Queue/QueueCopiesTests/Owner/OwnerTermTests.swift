@@ -143,6 +143,7 @@ struct OwnerTermTests {
         #expect(term.at(2, .verdict(.alone, isHolderGone: false)) == [])
         term.at(900, .calling(patience: .seconds(5)))
         #expect(term.fails(900, alone) == [] && term.rightUntil == .forever)
+        #expect(!term.isLate(at: second(900)))
         #expect(term.at(901, .step) == [.voidAtHolder])
         term.answer(901, CopyAnswer(state: .takenOver, term: 7))
         #expect(term.rightUntil == .longAgo && term.isTakenOver)
@@ -160,14 +161,37 @@ struct OwnerTermTests {
         }
     }
 
-    @Test("a lone owner's term ends if the holder is evicted, or takes nothing over by time")
+    @Test("the first message after an idle time does not wait for a silent holder")
+    func aloneAfterIdleTime() {
+        var state = OwnerState()
+        state.links = [HolderLink(holder: .blank, term: .open())]
+        state.set(QueueID(high: 1, low: 1), to: CopyEntry(link: 0, .unsent(isSure: true)))
+        var term = state.links[0].term
+        term.at(1000, .calling(patience: .seconds(900)))
+        term.at(1020, .verdict(.alone, isHolderGone: false))
+        #expect(term.isAlone)
+    }
+
+    @Test(
+        "a lone owner's term ends if the holder is evicted, another one joins, or nothing is taken over by time"
+    )
     func aloneEnds() {
         var (timed, untimed) = (OwnerTerm.open(), OwnerTerm.open())
         timed.at(1, .calling(patience: .seconds(5)))
         timed.at(2, .verdict(.alone, isHolderGone: false))
         #expect(timed.fails(3, .init(holder: .gone, isAlone: true)) == [.end(isVoid: true)])
+        #expect(timed.fails(3, .init(hasOtherHolder: true)) == [.end(isVoid: true)])
         untimed.at(1, .calling(patience: nil))
         #expect(untimed.at(2, .verdict(.alone, isHolderGone: false)) == [.end(isVoid: true)])
+    }
+
+    @Test("a take-over by time that begins while the holder is silent does not stop the owner")
+    func newTermsForSilentHolder() {
+        var term = OwnerTerm.open(patience: nil)
+        term.fails(1, .init(isTimed: false))
+        #expect(term.fails(2) == [] && term.staysUntimed && term.rightUntil == .forever)
+        term.answer(3, patience: nil)
+        #expect(!term.staysUntimed)
     }
 
     @Test("without a take-over by time, the owner delivers on, and voids only for another holder")
