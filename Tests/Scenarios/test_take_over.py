@@ -260,7 +260,8 @@ def test_changes_at_the_same_time_wait_together_for_a_slow_holder(world):
     sent = queue_copied(world, owner, [holder], 8)
     for each in sent:
         await_deferral(owner, each)
-    holder.slow_disk(2.5)
+    # Eight syncs in a row exceed a command's 10 seconds. Two fit into a call's 4, because the holder may be in another sync.
+    holder.slow_disk(1.4)
     with ThreadPoolExecutor(len(sent)) as pool:
         answers = list(pool.map(lambda each: owner.post(f"messages/{each.id}/hold", {"reason": "scenario"}), sent))
     holder.slow_disk(0)
