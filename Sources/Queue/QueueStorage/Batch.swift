@@ -8,6 +8,8 @@ final class Batch {
     private let raw: OpaquePointer = rocksdb_writebatch_create()
     private let wire = WireWriter()
     private let key = UnsafeMutableRawPointer.allocate(byteCount: Key.longestOctets, alignment: 8)
+    /// Each note uses this memory again.
+    private var noteKey = Key.notePrefix
     private var ledgerCounter: UInt32 = 0
     /// Octets of keys and values in the batch.
     private(set) var octets = 0
@@ -96,11 +98,10 @@ final class Batch {
     }
 
     func note(_ key: [UInt8], _ value: [UInt8]?, to database: Database) {
-        if let value {
-            (Key.notePrefix + key).withUnsafeBytes { put(database[.state], key: $0, versioned: value) }
-        } else {
-            delete(database[.state], key: Key.notePrefix + key)
-        }
+        noteKey.removeLast(noteKey.count - Key.notePrefix.count)
+        noteKey += key
+        guard let value else { return delete(database[.state], key: noteKey) }
+        noteKey.withUnsafeBytes { put(database[.state], key: $0, versioned: value) }
     }
 
     /// A chunk; with the first one goes the note by which a start finds chunks whose envelope never came.

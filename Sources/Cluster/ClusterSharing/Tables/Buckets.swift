@@ -18,8 +18,12 @@ package struct Buckets<Entry: Sendable>: Sendable {
     package subscript(key: UInt64) -> Entry? {
         get { entries[bucket(of: key)][key] }
         set {
-            if let old = self[key] { tally(key, old, by: -1) }
-            entries[bucket(of: key)][key] = newValue
+            let bucket = bucket(of: key)
+            let old =
+                if let newValue { entries[bucket].updateValue(newValue, forKey: key) } else {
+                    entries[bucket].removeValue(forKey: key)
+                }
+            if let old { tally(key, old, by: -1) }
             if let newValue { tally(key, newValue, by: 1) }
         }
     }

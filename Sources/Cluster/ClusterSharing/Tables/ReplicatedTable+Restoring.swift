@@ -29,6 +29,6 @@ extension ReplicatedTable {
         }
         guard !changed.isEmpty else { return }
         try await target.commit(
-            changed.map { .note(key: prefix + [UInt8](words: [$0]), value: records[$0]?.octets) })
+            changed.map { .note(key: TableRecord.noteKey($0, under: prefix), value: records[$0]?.octets) })
     }
 }

@@ -206,6 +206,7 @@ package final class ReplicatedTable: Sendable {
 
     private func changed(_ records: [TableRecord], isOwn: Bool) {
         let watcher = changes.withLock { changes in
+            changes.unstored.reserveCapacity(changes.unstored.count + records.count)
             for record in records {
                 changes.unstored.insert(record.key)
                 if isOwn { changes.unsent.insert(record.key) }
@@ -222,9 +223,10 @@ package final class ReplicatedTable: Sendable {
         // The store inserts sorted keys faster.
         let unstored = changes.withLock { exchange(&$0.unstored, with: []) }.sorted()
         guard !unstored.isEmpty else { return nil }
+        let prefix = Array(name.utf8)
         do {
             try await store.commit(
-                unstored.map { .note(key: Array(name.utf8) + [UInt8](words: [$0]), value: self[$0]?.octets) })
+                unstored.map { .note(key: TableRecord.noteKey($0, under: prefix), value: self[$0]?.octets) })
             return nil
         } catch {
             changes.withLock { $0.unstored.formUnion(unstored.filter { self[$0] != nil }) }

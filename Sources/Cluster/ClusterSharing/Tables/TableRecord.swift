@@ -15,6 +15,7 @@ package struct TableRecord: Sendable, Equatable {
 
     /// Far from the end of the range, so that no later write can overflow.
     private static let millisecondsLatest: UInt64 = 1 << 60
+    private static let headOctets = 16
 
     package let key: UInt64
     package let value: [UInt8]
@@ -31,12 +32,28 @@ package struct TableRecord: Sendable, Equatable {
     }
 
     /// The form on the wire and on disk: key, time, value.
-    var octets: [UInt8] { [UInt8](words: [key, version.milliseconds]) + value }
+    var octets: [UInt8] {
+        var octets: [UInt8] = []
+        octets.reserveCapacity(Self.headOctets + value.count)
+        octets.append(word: key)
+        octets.append(word: version.milliseconds)
+        octets += value
+        return octets
+    }
 
     package init?(octets: [UInt8]) {
-        let words = Array(octets.prefix(16)).words
-        guard words.count == 2 else { return nil }
-        self.init(key: words[0], value: Array(octets.dropFirst(16)), milliseconds: words[1])
+        guard octets.count >= Self.headOctets else { return nil }
+        self.init(
+            key: octets.word(0), value: Array(octets[Self.headOctets...]), milliseconds: octets.word(1))
+    }
+
+    /// The key of the note that stores a record.
+    static func noteKey(_ key: UInt64, under prefix: [UInt8]) -> [UInt8] {
+        var octets: [UInt8] = []
+        octets.reserveCapacity(prefix.count + 8)
+        octets += prefix
+        octets.append(word: key)
+        return octets
     }
 
     /// The key for a text, from its SHA-256. Keys are spread evenly, and do not show the text.
@@ -49,11 +66,13 @@ package struct TableRecord: Sendable, Equatable {
 extension [UInt8] {
     package init(words: [UInt64]) { self = words.map { $0.bigEndian }.withUnsafeBytes { Array($0) } }
 
-    package var words: [UInt64] {
-        withUnsafeBytes { raw in
-            (0..<raw.count / 8).map {
-                UInt64(bigEndian: raw.loadUnaligned(fromByteOffset: 8 * $0, as: UInt64.self))
-            }
-        }
+    package var words: [UInt64] { (0..<count / 8).map(word) }
+
+    fileprivate func word(_ index: Int) -> UInt64 {
+        withUnsafeBytes { UInt64(bigEndian: $0.loadUnaligned(fromByteOffset: 8 * index, as: UInt64.self)) }
+    }
+
+    fileprivate mutating func append(word: UInt64) {
+        Swift.withUnsafeBytes(of: word.bigEndian) { append(contentsOf: $0) }
     }
 }
