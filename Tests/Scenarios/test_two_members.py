@@ -78,8 +78,12 @@ def join_after_death(world, settings):
     owner, holder = world.cluster(2, settings)
     new = world.node(settings, start=False).start(ready=False)
     sent = queue_copied(world, owner, [holder])
+    await_deferral(owner, sent[0])
     holder.kill()
-    wait_for(lambda: owner.sees()[holder.name] == "dead", "the death")
+    # A command calls the holder, and succeeds only if the owner may go on without it.
+    for action in "hold", "release":
+        command = "queue", action, sent[0].id, "--reason", "scenario"
+        wait_for(lambda command=command: owner.run(*command).returncode == 0, "the owner's right")
     world.join(new, owner)
     return owner, new, sent
 
