@@ -80,7 +80,8 @@ def join_after_death(world, settings):
     sent = queue_copied(world, owner, [holder])
     await_deferral(owner, sent[0])
     holder.kill()
-    # A command calls the holder, and succeeds only if the owner may go on without it.
+    # The join must come after the owner has noticed the death; an earlier one still stops its mail.
+    # These commands call the holder, and succeed only if the owner may deliver without it.
     for action in "hold", "release":
         command = "queue", action, sent[0].id, "--reason", "scenario"
         wait_for(lambda command=command: owner.run(*command).returncode == 0, "the owner's right")
@@ -97,7 +98,7 @@ def test_a_member_that_joins_a_lone_owner_gets_copies_of_its_mail(world):
 def test_a_member_that_joins_while_the_holder_is_dead_stops_no_mail(world):
     owner, _, sent = join_after_death(world, "")
     wait_for(lambda: status_shows(owner, "a new etcd needs an answer"), "the take-over by time")
-    # A promise with a time would end within this one.
+    # With a take-over by time, the owner would lose its right to deliver within these seconds.
     time.sleep(6)
     expect_once(world, sent, [owner])
 

@@ -17,7 +17,7 @@ struct LoneRight: Sendable, Equatable {
     private(set) var waitsUntil: Timestamp?
     private(set) var isGranted = false
 
-    /// An idle owner makes no calls, so its promise has ended. But the time of a first copy only begins with its call.
+    /// An idle owner makes no calls, so its promise expires. A holder without copies starts its wait only with this call.
     mutating func calling(patience: Duration?, now: Timestamp) {
         self.patience = patience
         if exchange(&isHolderEmpty, with: false), let patience { promisedUntil = now + patience }
