@@ -2,6 +2,7 @@
 
 import time
 
+import pytest
 from harness import wait_for
 from test_copies import await_copies, await_deferral, copies, expect_once, queue_copied, queued, status_shows
 from test_take_over import start_together
@@ -78,29 +79,37 @@ def join_after_death(world, settings):
     owner, holder = world.cluster(2, settings)
     new = world.node(settings, start=False).start(ready=False)
     sent = queue_copied(world, owner, [holder])
-    await_deferral(owner, sent[0])
     holder.kill()
-    # The join must come after the owner has noticed the death; an earlier one still stops its mail.
-    # These commands call the holder, and succeed only if the owner may deliver without it.
-    for action in "hold", "release":
-        command = "queue", action, sent[0].id, "--reason", "scenario"
-        wait_for(lambda command=command: owner.run(*command).returncode == 0, "the owner's right")
     world.join(new, owner)
-    return owner, new, sent
+    return owner, holder, new, sent
 
 
 def test_a_member_that_joins_a_lone_owner_gets_copies_of_its_mail(world):
-    owner, new, sent = join_after_death(world, "take-over-after: 15m")
+    owner, _, new, sent = join_after_death(world, "take-over-after: 15m")
     wait_for(lambda: copies(new) >= len(sent), "the copies")
     expect_once(world, sent, [owner])
 
 
-def test_a_member_that_joins_while_the_holder_is_dead_stops_no_mail(world):
-    owner, _, sent = join_after_death(world, "")
-    wait_for(lambda: status_shows(owner, "a new etcd needs an answer"), "the take-over by time")
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_member_that_joins_while_the_holder_is_dead_stops_no_mail(world, restarts):
+    owner, _, _, sent = join_after_death(world, "")
+    wait_for(lambda: status_shows(owner, "a new etcd needs an answer"), "the third member")
+    if restarts:
+        owner.stop()
+        owner.start(ready=False)
     # With a take-over by time, the owner would lose its right to deliver within these seconds.
     time.sleep(6)
     expect_once(world, sent, [owner])
+
+
+def test_the_take_over_by_time_begins_when_the_third_member_votes(world):
+    owner, holder, new, sent = join_after_death(world, "")
+    wait_for(lambda: copies(new) >= len(sent), "the copies")
+    holder.start()
+    world.settle([owner, holder, new])
+    world.await_etcd([owner, holder, new])
+    owner.kill()
+    expect_once(world, sent, [holder, new])
 
 
 def test_a_lone_owner_recovers_no_mail_that_its_holder_has_taken_over(world):

@@ -130,6 +130,9 @@ package final class Agreement: Service {
         return table(\.decided)?.fullVoters.contains(voter) == true
     }
 
+    /// True while at most two members vote. If one of them is down, members that join get no vote.
+    package var lacksThirdVoter: Bool { latest?.hasThirdVoter == false }
+
     /// A decided value from memory, which may be outdated. After a start it is empty until enough members answer.
     package func known(_ name: String) -> Register { table(\.decided)?[name] ?? Register() }
 

@@ -9,7 +9,7 @@ package struct Register: Sendable, Equatable {
 
 /// Why there is no decision now. A change that was asked for may still take effect later.
 package enum Undecided: Error, Sendable, Equatable, CustomStringConvertible {
-    /// The cluster has two members, the other one is silent, and no etcd breaks the tie.
+    /// Two members vote, the other one is silent, and no etcd breaks the tie.
     case alone
     /// With the names of the members that did not answer.
     case tooFew(silent: [String])

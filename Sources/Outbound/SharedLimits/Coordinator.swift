@@ -73,8 +73,8 @@ package final class Coordinator: Service {
 
     /// Whether to ask etcd now who has what. Otherwise the members vote.
     package var decidesWithEtcd: Bool { kind == .etcd || ownEtcd.isReady }
-    /// Whether the mail of a dead member is taken over without `take-over-after`. It changes with the members.
-    package var takesOverByDefault: Bool { kind == .etcd || ownEtcd.isAutomatic }
+    /// Whether the cluster has three members or more, and has chosen to run etcd by itself.
+    package var hasAutomaticEtcd: Bool { ownEtcd.isAutomatic }
 
     /// Replaces a value in etcd, and returns what is there afterwards. Nil if etcd does not answer. It blocks.
     package func update(_ name: String, _ change: ([UInt8]?) -> [UInt8]) -> [UInt8]? {

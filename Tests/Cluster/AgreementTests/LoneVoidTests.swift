@@ -15,9 +15,12 @@ struct LoneVoidTests {
     private struct Pair: Sendable {
         let all: Assembly
 
-        init() async throws {
-            all = try await Assembly(2)
+        /// - Parameter hasNewcomer: Member 2 has joined, and does not vote yet.
+        init(hasNewcomer: Bool = false, etcd: FakeEtcd? = nil) async throws {
+            all = try await Assembly(hasNewcomer ? 3 : 2, etcd: etcd)
             for index in 0..<2 { try await verdicts(index).step() }
+            let first = [all.id(0), all.id(1)]
+            _ = try await all[0].decide { $0.voters = $0.voters.filter { first.contains($0.node) } }
         }
 
         func verdicts(_ index: Int) throws -> TermVerdicts {
@@ -31,8 +34,8 @@ struct LoneVoidTests {
 
         /// Returns whether the owner is told that it is alone.
         func void(_ term: UInt64, usesEtcd: Bool = false) async -> Bool {
-            all.connect(0)
-            defer { all.connect(0, 1) }
+            all.connect(0, 2)
+            defer { all.connect(0, 1, 2) }
             do { _ = try await holderHas(term, asker: 0, usesEtcd: usesEtcd) } catch {
                 return error as? Undecided == .alone
             }
@@ -47,6 +50,41 @@ struct LoneVoidTests {
         if owner != .runs { try pair.all.start(0, restore: owner == .isRepaired ? 1 : 0) }
         #expect(try await !pair.holderHas(5, asker: 1))
         #expect(try await pair.holderHas(6, asker: 1))
+    }
+
+    @Test("a member that does not vote yet leaves the owner alone, and lets no holder take over alone")
+    func newcomer() async throws {
+        let pair = try await Pair(hasNewcomer: true)
+        #expect(pair.all[0].lacksThirdVoter)
+        #expect(await pair.void(5))
+        pair.all.connect(1, 2)
+        let silent = [pair.all.cluster[0].ownMember.name]
+        await #expect(throws: Undecided.tooFew(silent: silent)) { try await pair.holderHas(5, asker: 1) }
+        pair.all.connect(0, 1, 2)
+        await pair.all[0].step()
+        #expect(!pair.all[0].lacksThirdVoter)
+        pair.all.connect(1, 2)
+        #expect(try await !pair.holderHas(5, asker: 1))
+    }
+
+    enum Doubt: CaseIterable { case votersChange, etcdHasBallot, ownerIsRestored }
+
+    @Test(
+        "beside a new member, the owner voids nothing if others may decide without it",
+        arguments: Doubt.allCases)
+    func newcomerMayVote(doubt: Doubt) async throws {
+        let pair = try await Pair(hasNewcomer: true, etcd: doubt == .etcdHasBallot ? FakeEtcd() : nil)
+        let newcomer = try #require(pair.all[2].ownRecord?.voter)
+        if doubt == .votersChange {
+            _ = try await pair.all[0].decide { table in
+                if table.voters.count == 2 { table.formerVoters = table.voters }
+                table.voters.insert(newcomer)
+            }
+        }
+        // The owner starts without etcd.
+        try pair.all.start(0, restore: doubt == .ownerIsRestored ? 1 : 0)
+        #expect(await !pair.void(5))
+        #expect(pair.all[0].lacksThirdVoter && pair.all[0].ownRecord?.ownRegisters.isEmpty == true)
     }
 
     @Test("a node with a new id does not pass on the voids in its store")

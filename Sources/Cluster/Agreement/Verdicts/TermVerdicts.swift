@@ -48,20 +48,33 @@ package final class TermVerdicts: Service {
             }
             return table.takesOver(wish.term, parties)
         } catch {
-            guard error == .alone else { throw error }
             // An owner does not go on alone with a term that etcd protects.
-            let table = try await wish.isTakenOver || usesEtcd ? agreement.latest : voidAlone(wish, parties)
+            let mayVoid = !wish.isTakenOver && !usesEtcd
+            var table = agreement.latest
+            switch error {
+            case .alone: if mayVoid { table = try await voidAlone(wish, parties) { _ in true } }
+            case .tooFew:
+                // † Members that do not vote yet change nothing for the owner: a take-over still needs its vote.
+                guard mayVoid, !needsOldWay(wish.term, parties), let voter = agreement.ownRecord?.voter
+                else { throw error }
+                table = try await voidAlone(wish, parties) { $0.needs(voter) }
+                guard table?.needs(voter) == true else { throw error }
+            case .notReady, .contended: throw error
+            }
             // † The caller may go on alone, but not against a stored verdict.
             let stored = wish.merged(with: table?.verdict(between: parties))
-            guard stored.takesOver(wish.term) != wish.isTakenOver else { throw error }
+            guard stored.takesOver(wish.term) != wish.isTakenOver else { throw .alone }
             return !wish.isTakenOver
         }
     }
 
     /// † Without this record, a holder that returns would win the vote with the owner's help, and repeat deliveries.
-    private func voidAlone(_ wish: TermVerdict, _ parties: Parties) async throws(Undecided) -> RegisterTable {
+    private func voidAlone(
+        _ wish: TermVerdict, _ parties: Parties, if isAllowed: @escaping @Sendable (RegisterTable) -> Bool
+    ) async throws(Undecided) -> RegisterTable {
         try await agreement.changeOwn(parties.loneVoidName) { table in
-            if !table.takesOver(wish.term, parties) { table.merge(wish, into: parties.loneVoidName) }
+            guard isAllowed(table), !table.takesOver(wish.term, parties) else { return }
+            table.merge(wish, into: parties.loneVoidName)
         }
     }
 

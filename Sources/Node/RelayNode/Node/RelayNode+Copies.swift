@@ -137,8 +137,11 @@ extension RelayNode: CopyHost {
     }
 
     package var takeOverTerms: TakeOverTerms {
-        TakeOverTerms(
-            patience: configuration.takeOverAfter ?? (coordinator.takesOverByDefault ? .seconds(5) : nil),
+        // † Without a third voter, an owner whose holder is down could not get its right to deliver back.
+        let isDefaultOn =
+            configuration.coordinator == .etcd || coordinator.hasAutomaticEtcd && !agreement.lacksThirdVoter
+        return TakeOverTerms(
+            patience: configuration.takeOverAfter ?? (isDefaultOn ? .seconds(5) : nil),
             usesEtcd: configuration.coordinator == .etcd)
     }
 

@@ -118,13 +118,11 @@ extension CopyingStore {
         _ name: String, _ index: Int, patience more: Duration = .zero,
         _ fill: (inout CopyRequest) -> Void = { _ in }
     ) async throws -> CopyAnswer {
-        let (window, staysUntimed) = state.withLock { state in
+        let window = state.withLock { state in
             state.links[index].window?.unanswered += 1
-            let window = state.links[index].window.map { (round: $0.round, conditions: $0.conditions) }
-            return (window, state.links[index].term.staysUntimed)
+            return state.links[index].window.map { (round: $0.round, conditions: $0.conditions) }
         }
-        var (terms, hasObserver) = window?.conditions ?? conditions
-        if staysUntimed { terms.patience = nil }
+        let (terms, hasObserver) = window?.conditions ?? conditions
         try await handle(.calling(patience: terms.patience), index)
         let sentAt = context.uptime()
         var request = link(index) { $0.request(terms, now: sentAt) }

@@ -267,7 +267,7 @@ struct OwnerTerm: Sendable, Equatable {
 
     /// † The copies of a silent holder become void before others are made, so that it never delivers them.
     private mutating func fail(_ failure: Failure, _ now: Timestamp) -> [Action] {
-        let isTimed = failure.isTimed && !staysUntimed || record.isTimed
+        let isTimed = failure.isTimed || record.isTimed
         let since = if case .failing(let since) = contact { since } else { now }
         contact = .failing(since: since)
         if isTimed {
@@ -310,8 +310,6 @@ extension OwnerTerm {
     /// Whether copies are written in this term.
     var isRunning: Bool { state == .open || comparisonCursor != nil }
     var isTakenOver: Bool { if case .takenOver = state { true } else { false } }
-    /// A silent holder that takes nothing over by time gets no new terms. They would stop the owner's deliveries.
-    var staysUntimed: Bool { isFailing && usableUntil == .forever }
     /// See `LoneRight`.
     var isAlone: Bool { lone.isGranted }
     /// When the owner will deliver alone, if it waits for that.

@@ -185,15 +185,6 @@ struct OwnerTermTests {
         #expect(untimed.at(2, .verdict(.alone, isHolderGone: false)) == [.end(isVoid: true)])
     }
 
-    @Test("a take-over by time that begins while the holder is silent does not stop the owner")
-    func newTermsForSilentHolder() {
-        var term = OwnerTerm.open(patience: nil)
-        term.fails(1, .init(isTimed: false))
-        #expect(term.fails(2) == [] && term.staysUntimed && term.rightUntil == .forever)
-        term.answer(3, patience: nil)
-        #expect(!term.staysUntimed)
-    }
-
     @Test("without a take-over by time, the owner delivers on, and voids only for another holder")
     func untimed() {
         var term = OwnerTerm(LinkRecord(term: 7, restore: 0), isStored: true, restore: 0)
