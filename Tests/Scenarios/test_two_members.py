@@ -5,7 +5,7 @@ import time
 import pytest
 from harness import wait_for
 from test_copies import await_copies, await_deferral, copies, expect_once, queue_copied, queued, status_shows
-from test_take_over import start_together
+from test_take_over import force_leave, start_together
 
 WAITS = "may have taken the mail over"
 
@@ -80,13 +80,17 @@ def join_after_death(world, settings):
     new = world.node(settings, start=False).start(ready=False)
     sent = queue_copied(world, owner, [holder])
     holder.kill()
-    world.join(new, owner)
+    joined = new.run(*world.join_line(owner), "--name", new.name, "--address", new.link)
+    assert joined.returncode == 0 and f"mail may wait; start {holder.name}" in joined.stderr, joined.stderr
     return owner, holder, new, sent
 
 
-def test_a_member_that_joins_a_lone_owner_gets_copies_of_its_mail(world):
-    owner, _, new, sent = join_after_death(world, "take-over-after: 15m")
+def test_a_member_that_joins_a_lone_owner_gets_copies_and_may_die(world):
+    owner, _, new, sent = join_after_death(world, "take-over-after: 5s")
     wait_for(lambda: copies(new) >= len(sent), "the copies")
+    # The new member has no vote, so it can take nothing over.
+    new.kill()
+    time.sleep(6)
     expect_once(world, sent, [owner])
 
 
@@ -108,6 +112,27 @@ def test_the_take_over_by_time_begins_when_the_third_member_votes(world):
     holder.start()
     world.settle([owner, holder, new])
     world.await_etcd([owner, holder, new])
+    owner.kill()
+    expect_once(world, sent, [holder, new])
+
+
+def test_a_holder_learns_from_the_new_member_that_its_copies_were_replaced(world):
+    owner, holder, new, sent = join_after_death(world, "")
+    wait_for(lambda: copies(new) >= len(sent), "the copies")
+    # The owner announces the replacement within a second, and nothing shows that.
+    time.sleep(3)
+    owner.kill()
+    holder.start(ready=False)
+    wait_for(lambda: holder.sees().get(new.name) == "alive", "the new member")
+    force_leave(owner, holder, "--release")
+    expect_once(world, sent, [holder, new])
+
+
+def test_the_take_over_by_time_works_as_soon_as_a_third_member_has_joined(world):
+    owner, holder = world.cluster(2)
+    new = world.node(start=False).start(ready=False)
+    sent = queue_copied(world, owner, [holder])
+    world.join(new, holder)
     owner.kill()
     expect_once(world, sent, [holder, new])
 

@@ -130,8 +130,11 @@ package final class Agreement: Service {
         return table(\.decided)?.fullVoters.contains(voter) == true
     }
 
-    /// True while at most two members vote. If one of them is down, members that join get no vote.
-    package var lacksThirdVoter: Bool { latest?.hasThirdVoter == false }
+    /// True while two members vote, and one of them is down. Members that join get no vote meanwhile.
+    package var isOneOfTwoDown: Bool {
+        guard let voters = latest?.fullVoters.map(\.node), voters.count == 2 else { return false }
+        return membership?.members.contains { voters.contains($0.id) && !$0.isAlive } == true
+    }
 
     /// A decided value from memory, which may be outdated. After a start it is empty until enough members answer.
     package func known(_ name: String) -> Register { table(\.decided)?[name] ?? Register() }

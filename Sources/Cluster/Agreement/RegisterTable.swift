@@ -42,13 +42,6 @@ struct RegisterTable: Sendable, Equatable {
     /// Without those that are being added.
     var fullVoters: Set<Voter> { formerVoters.isEmpty ? voters : voters.intersection(formerVoters) }
 
-    /// Whether at least three nodes vote, both before and after a change of the voters.
-    var hasThirdVoter: Bool {
-        Set(voters.map(\.node)).count { node in
-            formerVoters.isEmpty || formerVoters.contains { $0.node == node }
-        } > 2
-    }
-
     /// Whether the next decision needs this voter, because it is one of two and etcd cannot break their tie.
     func needs(_ voter: Voter) -> Bool {
         !isInEtcd && formerVoters.isEmpty && voters.count == 2 && voters.contains(voter)

@@ -55,16 +55,27 @@ struct LoneVoidTests {
     @Test("a member that does not vote yet leaves the owner alone, and lets no holder take over alone")
     func newcomer() async throws {
         let pair = try await Pair(hasNewcomer: true)
-        #expect(pair.all[0].lacksThirdVoter)
         #expect(await pair.void(5))
+        #expect(!pair.all[2].isOneOfTwoDown)
         pair.all.connect(1, 2)
+        #expect(pair.all[2].isOneOfTwoDown)
         let silent = [pair.all.cluster[0].ownMember.name]
         await #expect(throws: Undecided.tooFew(silent: silent)) { try await pair.holderHas(5, asker: 1) }
         pair.all.connect(0, 1, 2)
         await pair.all[0].step()
-        #expect(!pair.all[0].lacksThirdVoter)
         pair.all.connect(1, 2)
+        #expect(!pair.all[2].isOneOfTwoDown)
         #expect(try await !pair.holderHas(5, asker: 1))
+    }
+
+    @Test("the owner also voids a term of the new member, if both others are down")
+    func newcomerIsHolder() async throws {
+        let pair = try await Pair(hasNewcomer: true)
+        pair.all.connect(0)
+        let wish = TermVerdict(term: 5, isTakenOver: false)
+        await #expect(throws: Undecided.alone) {
+            try await pair.verdicts(0).decide(wish, about: pair.all.id(2), usesEtcd: false)
+        }
     }
 
     enum Doubt: CaseIterable { case votersChange, etcdHasBallot, ownerIsRestored }
@@ -84,7 +95,7 @@ struct LoneVoidTests {
         // The owner starts without etcd.
         try pair.all.start(0, restore: doubt == .ownerIsRestored ? 1 : 0)
         #expect(await !pair.void(5))
-        #expect(pair.all[0].lacksThirdVoter && pair.all[0].ownRecord?.ownRegisters.isEmpty == true)
+        #expect(pair.all[0].ownRecord?.ownRegisters.isEmpty == true)
     }
 
     @Test("a node with a new id does not pass on the voids in its store")

@@ -55,7 +55,7 @@ package final class TermVerdicts: Service {
             case .alone: if mayVoid { table = try await voidAlone(wish, parties) { _ in true } }
             case .tooFew:
                 // † Members that do not vote yet change nothing for the owner: a take-over still needs its vote.
-                guard mayVoid, !needsOldWay(wish.term, parties), let voter = agreement.ownRecord?.voter
+                guard mayVoid, !agreement.isOlder(other), let voter = agreement.ownRecord?.voter
                 else { throw error }
                 table = try await voidAlone(wish, parties) { $0.needs(voter) }
                 guard table?.needs(voter) == true else { throw error }

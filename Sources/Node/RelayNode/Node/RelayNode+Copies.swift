@@ -137,9 +137,9 @@ extension RelayNode: CopyHost {
     }
 
     package var takeOverTerms: TakeOverTerms {
-        // † Without a third voter, an owner whose holder is down could not get its right to deliver back.
+        // † A third member that cannot vote allows no take-over. The time limit would only stop the owners.
         let isDefaultOn =
-            configuration.coordinator == .etcd || coordinator.hasAutomaticEtcd && !agreement.lacksThirdVoter
+            configuration.coordinator == .etcd || coordinator.hasAutomaticEtcd && !agreement.isOneOfTwoDown
         return TakeOverTerms(
             patience: configuration.takeOverAfter ?? (isDefaultOn ? .seconds(5) : nil),
             usesEtcd: configuration.coordinator == .etcd)

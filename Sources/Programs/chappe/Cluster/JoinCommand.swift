@@ -118,8 +118,10 @@ struct JoinCommand: ReportingCommand {
         {
             guard .now < end, screen.pause(.milliseconds(100)) != nil else {
                 progress.clear()
+                let down = members.filter { [.suspect, .parked, .dead].contains($0.state) }.map(\.name)
+                let advice = down.isEmpty ? "see `chappe status`" : "start \(down.joined(separator: ", "))"
                 return screen.warn(
-                    "chappe: this node does not vote yet; it will when enough members are running")
+                    "chappe: this node does not vote yet, so a dead member's mail may wait; \(advice)")
             }
             progress.show("waiting until this node votes")
         }
