@@ -3,11 +3,16 @@
 import time
 
 import pytest
-from harness import wait_for
+from harness import store, wait_for
 from test_copies import await_copies, await_deferral, copies, expect_once, queue_copied, queued, status_shows
 from test_take_over import force_leave, start_together
 
 WAITS = "may have taken the mail over"
+REPLACED, LAPSE = b"r", b"a"
+
+
+def has_copy_record(node, kind):
+    return any(family == "copy" and key.startswith(kind) for family, key, _ in store.records(node))
 
 
 def await_take_over(holder, sent):
@@ -119,13 +124,28 @@ def test_the_take_over_by_time_begins_when_the_third_member_votes(world):
 def test_a_holder_learns_from_the_new_member_that_its_copies_were_replaced(world):
     owner, holder, new, sent = join_after_death(world, "")
     wait_for(lambda: copies(new) >= len(sent), "the copies")
-    # The owner announces the replacement within a second, and nothing shows that.
-    time.sleep(3)
+    wait_for(lambda: has_copy_record(new, REPLACED), "the owner's announcement")
     owner.kill()
     holder.start(ready=False)
     wait_for(lambda: holder.sees().get(new.name) == "alive", "the new member")
     force_leave(owner, holder, "--release")
     expect_once(world, sent, [holder, new])
+
+
+def test_force_leave_knows_that_the_owner_has_run_again_while_its_holder_was_stopped(world):
+    owner, holder = world.cluster(2)
+    new = world.node(start=False).start(ready=False)
+    sent = queue_copied(world, owner, [holder])
+    owner.kill()
+    world.join(new, holder)
+    holder.stop()
+    owner.start(ready=False)
+    expect_once(world, sent, [owner])
+    wait_for(lambda: has_copy_record(new, LAPSE), "the owner's report")
+    owner.kill()
+    holder.start(ready=False)
+    wait_for(lambda: holder.sees().get(new.name) == "alive", "the new member")
+    assert f"{len(sent)} messages may be out of date" in force_leave(owner, holder)
 
 
 def test_the_take_over_by_time_works_as_soon_as_a_third_member_has_joined(world):

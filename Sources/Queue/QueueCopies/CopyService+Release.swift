@@ -12,7 +12,11 @@ extension CopyService {
     func answerReleaseCalls() {
         for call in [Self.doubtfulCall, Self.releaseCall] {
             context.cluster.answer(call, to: String.self) { [weak self] name in
-                self?.doubtfulCopies(of: name, releasing: call == Self.releaseCall) ?? 0
+                guard let self else { return 0 }
+                for owner in holder.owners where context.name(of: owner) == name {
+                    await holder.question(owner)
+                }
+                return doubtfulCopies(of: name, releasing: call == Self.releaseCall)
             }
         }
     }

@@ -71,6 +71,13 @@ extension CopyHolder {
         return (try? await reviewVoidCopies(of: owner, host)) ?? false
     }
 
+    /// Learns from the observers whether the copies of a silent owner are doubtful.
+    func question(_ owner: NodeID) async {
+        // The turn of a term with a take-over by time can be busy with a vote.
+        guard term(of: owner)?.isTimed == false else { return }
+        try? await inTurn(of: owner) { try await handle(.questioned(situation(of: owner)), owner) }
+    }
+
     /// Tries a tick on a copy of the machine, so that an idle tick does not delay the owner's writes.
     private func needsStep(_ owner: NodeID) -> Bool {
         var term = term(of: owner)

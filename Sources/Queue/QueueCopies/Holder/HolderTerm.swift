@@ -46,6 +46,8 @@ struct HolderTerm: Sendable, Equatable {
         /// The owner's machine has refused a connection, or the owner was evicted.
         case ownerStopped
         case tick(Situation)
+        /// An operator is about to evict the owner, and must know of doubtful copies.
+        case questioned(Situation)
         /// One lapse for each observer that has answered, of so many.
         case observed([Lapse], of: Int, Situation)
         case verdict(Verdict, Situation)
@@ -143,6 +145,9 @@ struct HolderTerm: Sendable, Equatable {
             promisedAt = answeredAt
             return []
         case (_, .tick(let situation)): return tick(situation, now)
+        case (_, .questioned(let situation)):
+            // The owner may have run again and delivered, unseen by this node.
+            return !isDoubtful && situation.owner == .silent ? [.askObservers] : []
         case (_, .observed(let lapses, let count, let situation)):
             return judge(lapses, of: count, situation, now)
         case (.asking(_, let missed), .verdict(let verdict, let situation)):
