@@ -8,11 +8,10 @@ from test_copies import await_copies, await_deferral, copies, expect_once, queue
 from test_take_over import force_leave, start_together
 
 WAITS = "may have taken the mail over"
-REPLACED, LAPSE = b"r", b"a"
 
 
-def has_copy_record(node, kind):
-    return any(family == "copy" and key.startswith(kind) for family, key, _ in store.records(node))
+def has_lapse(node):
+    return any(family == "copy" and key.startswith(b"a") for family, key, _ in store.records(node))
 
 
 def await_take_over(holder, sent):
@@ -90,11 +89,17 @@ def join_after_death(world, settings):
     return owner, holder, new, sent
 
 
-def test_a_member_that_joins_a_lone_owner_gets_copies_and_may_die(world):
+def queue_copied_to(owner, holder):
+    sent = []
+    wait_for(lambda: sent.append(owner.send_until_final()) or copies(holder), "a copy")
+    return sent
+
+
+def test_with_take_over_after_neither_a_new_member_nor_its_death_stops_a_lone_owner(world):
     owner, _, new, sent = join_after_death(world, "take-over-after: 5s")
-    wait_for(lambda: copies(new) >= len(sent), "the copies")
-    # The new member has no vote, so it can take nothing over.
+    sent += queue_copied_to(owner, new)
     new.kill()
+    # The owner's promise ends within these seconds.
     time.sleep(6)
     expect_once(world, sent, [owner])
 
@@ -113,23 +118,22 @@ def test_a_member_that_joins_while_the_holder_is_dead_stops_no_mail(world, resta
 
 def test_the_take_over_by_time_begins_when_the_third_member_votes(world):
     owner, holder, new, sent = join_after_death(world, "")
-    wait_for(lambda: copies(new) >= len(sent), "the copies")
     holder.start()
-    world.settle([owner, holder, new])
     world.await_etcd([owner, holder, new])
+    await_copies(owner, [holder, new], len(sent))
     owner.kill()
     expect_once(world, sent, [holder, new])
 
 
-def test_a_holder_learns_from_the_new_member_that_its_copies_were_replaced(world):
-    owner, holder, new, sent = join_after_death(world, "")
-    wait_for(lambda: copies(new) >= len(sent), "the copies")
-    wait_for(lambda: has_copy_record(new, REPLACED), "the owner's announcement")
-    owner.kill()
-    holder.start(ready=False)
-    wait_for(lambda: holder.sees().get(new.name) == "alive", "the new member")
-    force_leave(owner, holder, "--release")
-    expect_once(world, sent, [holder, new])
+@pytest.mark.parametrize("settings", ["", "take-over-after: 5s"])
+def test_mail_gets_no_second_holder_until_its_first_is_evicted(world, settings):
+    owner, holder, new, sent = join_after_death(world, settings)
+    # An owner gives a silent holder up after 30 s, which this must outlast.
+    time.sleep(20)
+    assert not copies(new)
+    world.evict(holder, owner)
+    await_copies(owner, [new], len(sent))
+    expect_once(world, sent, [owner])
 
 
 def test_force_leave_knows_that_the_owner_has_run_again_while_its_holder_was_stopped(world):
@@ -141,7 +145,7 @@ def test_force_leave_knows_that_the_owner_has_run_again_while_its_holder_was_sto
     holder.stop()
     owner.start(ready=False)
     expect_once(world, sent, [owner])
-    wait_for(lambda: has_copy_record(new, LAPSE), "the owner's report")
+    wait_for(lambda: has_lapse(new), "the owner's report")
     owner.kill()
     holder.start(ready=False)
     wait_for(lambda: holder.sees().get(new.name) == "alive", "the new member")

@@ -24,14 +24,10 @@ extension CopyService {
             guard let self, let owner = NodeID(octets: octets), self.holder.state.withLock({ $0.isLoaded })
             else { throw CallFailure("it is starting, or cannot read the request") }
             do {
-                var lapse = try await withTaskExecutorPreference(DiskExecutor.shared) {
-                    var lapse =
-                        try records.record(Lapse.self, RecordKind.lapse.key(octets, holder.id.octets))
-                        ?? Lapse(holder: holder.id)
-                    let key = RecordKind.replaced.key(octets, holder.id.octets)
-                    lapse.replaced = try records.record(ReplacedTerm.self, key) ?? ReplacedTerm()
-                    return lapse
+                let stored = try await withTaskExecutorPreference(DiskExecutor.shared) {
+                    try records.record(Lapse.self, RecordKind.lapse.key(octets, holder.id.octets))
                 }
+                var lapse = stored ?? Lapse(holder: holder.id)
                 lapse.sighting = self.holder.watch.sighting(of: owner)
                 return lapse.octets
             } catch { throw CallFailure("\(error)") }

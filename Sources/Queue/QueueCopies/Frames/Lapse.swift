@@ -16,8 +16,6 @@ package struct Lapse: CopyFrame {
     var isPartial = false
     /// The observer adds it to its answer.
     var sighting = Sighting()
-    /// The owner's last `ReplacedTerm` for this holder. The observer adds it too.
-    var replaced = ReplacedTerm()
 
     package static let blank = Self(holder: .blank)
     package static let requiredFields: [UInt8] = [1]
@@ -31,8 +29,6 @@ package struct Lapse: CopyFrame {
         coder.field(6, &isPartial)
         coder.field(7, &sighting.kind)
         coder.field(8, &sighting.at)
-        coder.field(9, &replaced.term)
-        coder.field(10, &replaced.restore)
     }
 }
 

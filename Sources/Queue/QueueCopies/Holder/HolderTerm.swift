@@ -190,16 +190,6 @@ struct HolderTerm: Sendable, Equatable {
     private mutating func judge(
         _ lapses: [Lapse], of count: Int, _ situation: Situation, _ now: Timestamp
     ) -> [Action] {
-        // † An owner that has voided the term alone may have been lost with the only record of that.
-        if lapses.contains(where: {
-            $0.replaced.restore == record.ownerRestore && $0.replaced.term >= record.term
-        }) {
-            return [.end(byVerdict: true)]
-        }
-        // That needs a term from a cluster of two. The members that have joined since reconnect after an eviction.
-        if !record.hasObserver, count > 0, lapses.isEmpty, situation.owner == .evicted, now < givesUpAt {
-            return []
-        }
         // † The third member is gone, so the owner may have gone on alone. Only the owner has a record of that.
         if count == 0, !isAsking, !situation.isTimed, situation.owner != .evicted {
             freshness?.expire(now: now)

@@ -164,10 +164,7 @@ struct OwnerTerm: Sendable, Equatable {
         case .verdict(.takenOver, let isHolderGone):
             (usableUntil, lone) = (.longAgo, LoneRight())
             return isHolderGone ? [.holdMessages, .end(isVoid: true)] : []
-        case .verdict(.alone, let isHolderGone):
-            // Without `take-over-after`, one of two takes nothing over by time.
-            guard let patience = lone.patience, !isHolderGone else { return [.end(isVoid: true)] }
-            lone.votedAlone(patience: patience, now: now)
+        case .verdict(.alone, let isHolderGone): return isHolderGone ? [.end(isVoid: true)] : goOnAlone(now)
         case .verdict(.void, _): return [.end(isVoid: true)]
         case .verdict(.undecided, _): break
         case .silentWhileIdle: if case .answered = contact { contact = .failing(since: now) }
@@ -217,16 +214,30 @@ struct OwnerTerm: Sendable, Equatable {
             usableUntil = max(patience.map { sentAt + $0 } ?? .forever, parkedUntil)
             lone.promisedUntil = usableUntil
             if answer.wantsEnd, !isRestored { state = .voiding }
-            guard patience == nil, record.isTimed else { break }
-            var untimed = record
-            untimed.isTimed = false
-            return [.store(untimed)]
+            if patience == nil { return storeUntimed() }
         case (.closed, .voiding), (.takenOver, .takenOver(answer.term, _)): break
         case (.closed, _): state = record.isVoiding && !isRestored ? .voiding : .closed
         case (.takenOver, _):
             (state, usableUntil, lone) = (.takenOver(term: answer.term, cursor: []), .longAgo, LoneRight())
         }
         return []
+    }
+
+    /// † The term goes on, because only this node has stored its void. If this node is lost, a second holder would repeat the mail.
+    private mutating func goOnAlone(_ now: Timestamp) -> [Action] {
+        if let patience = lone.patience {
+            lone.votedAlone(patience: patience, now: now)
+            return []
+        }
+        // Without `take-over-after`, one of two takes nothing over by time.
+        usableUntil = .forever
+        return storeUntimed()
+    }
+
+    private func storeUntimed() -> [Action] {
+        var untimed = record
+        untimed.isTimed = false
+        return untimed == record ? [] : [.store(untimed)]
     }
 
     /// † The answer may be older than one that came before it. So it can only renew the promise, or end the term.
@@ -279,8 +290,8 @@ struct OwnerTerm: Sendable, Equatable {
         }
         let isGone = failure.holder == .gone
         lone.endWait(now: now)
-        // The void is stored. If a member has joined, the end of the term gives the mail a second copy again.
-        if isAlone, !isGone { return failure.hasOtherHolder ? [.end(isVoid: true)] : [] }
+        // With another member, a vote may succeed. The mail then gets a new holder.
+        if isAlone, !isGone { return failure.hasOtherHolder ? [.askForVerdict] : [] }
         guard failure.hasCopies, isGone || isVoidDue(failure, silence: now - since, now) else { return [] }
         if isTakenOver { return handle(.verdict(.takenOver, isHolderGone: isGone), now: now) }
         return isGone && failure.isAlone ? [.end(isVoid: true)] : void()

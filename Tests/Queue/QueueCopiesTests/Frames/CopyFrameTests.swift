@@ -84,9 +84,6 @@ struct CopyFrameTests {
         expect(
             Lapse(holder: node, term: 2, at: 3, missed: MissedChanges(finished: [id]), isPartial: true),
             is: [0x0A, 32], node.octets, [0x10, 2, 0x18, 3, 0x22, 16], id.octets, [0x30, 1])
-        expect(
-            Lapse(holder: node, replaced: ReplacedTerm(term: 4, restore: 5)),
-            is: [0x0A, 32], node.octets, [0x48, 4, 0x50, 5])
         expect(SuccessorRequest(owner: node, ids: [id]), is: [0x0A, 32], node.octets, [0x12, 16], id.octets)
         expect(
             SuccessorAnswer(pending: [id], restore: 3, hasHolder: true, replacedTerm: 5),

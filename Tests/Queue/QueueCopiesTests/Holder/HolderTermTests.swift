@@ -181,25 +181,6 @@ struct HolderTermTests {
     }
 
     @Test(
-        "the term ends if an observer knows that the same store of the owner has replaced it",
-        arguments: [(7, 0, true), (8, 0, true), (6, 0, false), (7, 1, false)] as [(UInt64, UInt64, Bool)])
-    func replaced(term: UInt64, restore: UInt64, ends: Bool) {
-        var holder = Holder(isTimed: true)
-        holder.lapses = [Lapse(holder: .blank, replaced: ReplacedTerm(term: term, restore: restore))]
-        holder.situation.owner = .evicted
-        let actions = holder.at(15, .tick(holder.situation))
-        #expect(actions.last == (ends ? .end(byVerdict: true) : .announceTakeOver))
-    }
-
-    @Test(
-        "after an eviction, a term from a cluster of two waits 30 seconds for a member that has joined since")
-    func waitsForNewMember() {
-        var holder = Holder(isTimed: false, hasObserver: false)
-        holder.request.hasObserver = true
-        #expect([10, 39, 40].map { holder.tick($0, owner: .evicted) } == [nil, nil, .doubtful])
-    }
-
-    @Test(
         "without its observer or a verdict, a restarted holder waits, until 30 seconds after an eviction",
         arguments: [true, false])
     func silentMembers(isObserverSilent: Bool) {

@@ -172,17 +172,26 @@ struct OwnerTermTests {
         #expect(term.isAlone)
     }
 
-    @Test(
-        "a lone owner's term ends if the holder is evicted, another one joins, or nothing is taken over by time"
-    )
+    @Test("a lone owner's term ends only with an eviction or a vote")
     func aloneEnds() {
-        var (timed, untimed) = (OwnerTerm.open(), OwnerTerm.open())
-        timed.at(1, .calling(patience: .seconds(5)))
-        timed.at(2, .verdict(.alone, isHolderGone: false))
-        #expect(timed.fails(3, .init(holder: .gone, isAlone: true)) == [.end(isVoid: true)])
-        #expect(timed.fails(3, .init(hasOtherHolder: true)) == [.end(isVoid: true)])
-        untimed.at(1, .calling(patience: nil))
-        #expect(untimed.at(2, .verdict(.alone, isHolderGone: false)) == [.end(isVoid: true)])
+        var term = OwnerTerm.open()
+        term.at(1, .calling(patience: .seconds(5)))
+        term.at(2, .verdict(.alone, isHolderGone: false))
+        #expect(term.fails(3, .init(holder: .gone, isAlone: true)) == [.end(isVoid: true)])
+        #expect(term.fails(3, .init(hasOtherHolder: true)) == [.askForVerdict])
+        #expect(term.at(4, .verdict(.alone, isHolderGone: true)) == [.end(isVoid: true)])
+        #expect(term.at(4, .verdict(.void, isHolderGone: false)) == [.end(isVoid: true)])
+    }
+
+    @Test("if the take-over by time has ended, a lone owner keeps its term and delivers at once")
+    func aloneWithoutTime() {
+        var term = OwnerTerm(Self.voiding, isStored: true, restore: 0)
+        term.at(1, .calling(patience: nil))
+        let untimed = LinkRecord(term: 7, restore: 0, isVoiding: true)
+        #expect(term.at(2, .verdict(.alone, isHolderGone: false)) == [.store(untimed)])
+        term.at(2, .stored(untimed))
+        #expect(term.fails(3, .init(isTimed: false)) == [.askForVerdict])
+        #expect(term.rightUntil == .forever && !term.isAlone)
     }
 
     @Test("without a take-over by time, the owner delivers on, and voids only for another holder")
