@@ -17,6 +17,15 @@ def test_a_new_cluster_is_healthy_and_relays_in_both_directions(world):
     first.must("status")
 
 
+def test_a_new_machine_does_not_change_the_address_of_the_switch(world):
+    def address():
+        return subprocess.check_output(["ip", "-br", "link", "show", "mail"], text=True).split()[2]
+
+    before = address()
+    world.machine()
+    assert address() == before
+
+
 def test_a_wrong_clock_and_a_slow_disk_reach_the_node(world):
     node = world.node()
     node.set_clock(days=3)

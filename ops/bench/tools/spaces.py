@@ -50,6 +50,8 @@ class Spaces:
         for switch in ("links", "apart", "mail"):
             run("ip", "link", "add", switch, "type", "bridge")
             run("ip", "link", "set", switch, "up")
+        # A bridge otherwise takes the lowest address of its ports. After a new node, the others would then answer to the old one.
+        run("ip", "link", "set", "mail", "address", "02:00:00:00:00:01")
         run("ip", "address", "add", f"{OUTSIDE}/24", "dev", "mail")
         run("ip", "route", "add", "local", STRANGERS, "dev", "lo")
         for number in range(1, count + 1):
