@@ -11,6 +11,7 @@ WAITS = "may have taken the mail over"
 
 
 def has_lapse(node):
+    """The keys of these records begin with `RecordKind.lapse`."""
     return any(family == "copy" and key.startswith(b"a") for family, key, _ in store.records(node))
 
 
@@ -79,11 +80,12 @@ def test_a_running_owner_delivers_its_copied_mail_when_the_holder_dies(world):
     expect_once(world, sent, [owner])
 
 
-def join_after_death(world, settings):
+def join_after_death(world, settings, freezes=False):
     owner, holder = world.cluster(2, settings)
     new = world.node(settings, start=False).start(ready=False)
     sent = queue_copied(world, owner, [holder])
-    holder.kill()
+    # The owner notices a kill at once, and a freeze only after the join.
+    (holder.freeze if freezes else holder.kill)()
     joined = new.run(*world.join_line(owner), "--name", new.name, "--address", new.link)
     assert joined.returncode == 0 and f"mail may wait; start {holder.name}" in joined.stderr, joined.stderr
     return owner, holder, new, sent
@@ -95,18 +97,20 @@ def queue_copied_to(owner, holder):
     return sent
 
 
-def test_with_take_over_after_neither_a_new_member_nor_its_death_stops_a_lone_owner(world):
-    owner, _, new, sent = join_after_death(world, "take-over-after: 5s")
+@pytest.mark.parametrize("patience", ["5s", "15m"])
+def test_with_take_over_after_neither_a_new_member_nor_its_death_stops_a_lone_owner(world, patience):
+    owner, _, new, sent = join_after_death(world, f"take-over-after: {patience}")
     sent += queue_copied_to(owner, new)
     new.kill()
-    # The owner's promise ends within these seconds.
+    # Without a void, the owner would lose its right to deliver within these seconds.
     time.sleep(6)
     expect_once(world, sent, [owner])
 
 
+@pytest.mark.parametrize("freezes", [False, True])
 @pytest.mark.parametrize("restarts", [False, True])
-def test_a_member_that_joins_while_the_holder_is_dead_stops_no_mail(world, restarts):
-    owner, _, _, sent = join_after_death(world, "")
+def test_a_member_that_joins_while_the_holder_is_dead_stops_no_mail(world, restarts, freezes):
+    owner, _, _, sent = join_after_death(world, "", freezes)
     wait_for(lambda: status_shows(owner, "a new etcd needs an answer"), "the third member")
     if restarts:
         owner.stop()
@@ -128,7 +132,7 @@ def test_the_take_over_by_time_begins_when_the_third_member_votes(world):
 @pytest.mark.parametrize("settings", ["", "take-over-after: 5s"])
 def test_mail_gets_no_second_holder_until_its_first_is_evicted(world, settings):
     owner, holder, new, sent = join_after_death(world, settings)
-    # An owner gives a silent holder up after 30 s, which this must outlast.
+    # The join has waited 15 s for its vote. An owner looks for another holder after 30 s.
     time.sleep(20)
     assert not copies(new)
     world.evict(holder, owner)
