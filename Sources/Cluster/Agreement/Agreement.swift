@@ -130,7 +130,7 @@ package final class Agreement: Service {
         return table(\.decided)?.fullVoters.contains(voter) == true
     }
 
-    /// True while two members vote, and one of them is down. Members that join get no vote meanwhile.
+    /// True while only two members vote, and one of them is down. A node that joins then cannot vote yet.
     package var isOneOfTwoDown: Bool {
         guard let voters = latest?.fullVoters.map(\.node), voters.count == 2 else { return false }
         return membership?.members.contains { voters.contains($0.id) && !$0.isAlive } == true

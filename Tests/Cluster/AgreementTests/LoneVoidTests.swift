@@ -52,7 +52,7 @@ struct LoneVoidTests {
         #expect(try await pair.holderHas(6, asker: 1))
     }
 
-    @Test("a member that does not vote yet leaves the owner alone, and lets no holder take over alone")
+    @Test("beside a member without a vote, the owner may void alone, and the holder must wait")
     func newcomer() async throws {
         let pair = try await Pair(hasNewcomer: true)
         #expect(await pair.void(5))

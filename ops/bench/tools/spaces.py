@@ -50,7 +50,7 @@ class Spaces:
         for switch in ("links", "apart", "mail"):
             run("ip", "link", "add", switch, "type", "bridge")
             run("ip", "link", "set", switch, "up")
-        # A bridge otherwise takes the lowest address of its ports. After a new node, the others would then answer to the old one.
+        # Otherwise the bridge takes the lowest address of its ports. A new node could change it, and the others would send to the old one.
         run("ip", "link", "set", "mail", "address", "02:00:00:00:00:01")
         run("ip", "address", "add", f"{OUTSIDE}/24", "dev", "mail")
         run("ip", "route", "add", "local", STRANGERS, "dev", "lo")

@@ -54,7 +54,7 @@ package final class TermVerdicts: Service {
             switch error {
             case .alone: if mayVoid { table = try await voidAlone(wish, parties) { _ in true } }
             case .tooFew:
-                // † Members that do not vote yet change nothing for the owner: a take-over still needs its vote.
+                // † The owner may void alone as long as each take-over needs its vote, even if other members have joined.
                 guard mayVoid, !agreement.isOlder(other), let voter = agreement.ownRecord?.voter
                 else { throw error }
                 table = try await voidAlone(wish, parties) { $0.needs(voter) }

@@ -137,7 +137,7 @@ extension RelayNode: CopyHost {
     }
 
     package var takeOverTerms: TakeOverTerms {
-        // † A third member that cannot vote allows no take-over. The time limit would only stop the owners.
+        // † While one of two voters is down, no take-over can be decided. The time limit would only stop the owners' mail.
         let isDefaultOn =
             configuration.coordinator == .etcd || coordinator.hasAutomaticEtcd && !agreement.isOneOfTwoDown
         return TakeOverTerms(
