@@ -5,14 +5,21 @@ import time
 import pytest
 from harness import store, wait_for
 from test_copies import await_copies, await_deferral, copies, expect_once, queue_copied, queued, status_shows
-from test_take_over import force_leave, start_together
+from test_store_failure import break_store
+from test_take_over import force_leave, held, start_together
 
 WAITS = "may have taken the mail over"
+# A holder trusts the copies of a stopped owner for this many seconds after the last sign.
+IDLE_TIME = 30
 
 
 def has_lapse(node):
     """The keys of these records begin with `RecordKind.lapse`."""
     return any(family == "copy" and key.startswith(b"a") for family, key, _ in store.records(node))
+
+
+def advice(node, text):
+    return "".join(each["advice"] for each in node.get("status")["problems"] if text in each["what"])
 
 
 def await_take_over(holder, sent):
@@ -80,6 +87,55 @@ def test_a_running_owner_delivers_its_copied_mail_when_the_holder_dies(world):
     expect_once(world, sent, [owner])
 
 
+@pytest.mark.parametrize("holder_is", ["cut off", "stopped"])
+def test_the_mail_of_an_owner_that_ran_again_without_its_holder_is_held(world, holder_is):
+    owner, holder = world.cluster(2)
+    sent = queue_copied(world, owner, [holder])
+    owner.stop()
+    world.cut(holder) if holder_is == "cut off" else holder.stop()
+    owner.start(ready=False)
+    expect_once(world, sent, [owner])
+    owner.wipe()
+    world.heal() if holder_is == "cut off" else holder.start()
+    assert f"{len(sent)} messages may be out of date" in force_leave(owner, holder)
+    wait_for(lambda: held(holder) == len(sent), "the held mail")
+    assert [len(world.mailboxes.arrivals(each)) for each in sent] == [1] * len(sent)
+
+
+@pytest.mark.parametrize("fault", ["process", "store"])
+def test_the_copies_stay_trusted_while_their_owner_is_seen_not_to_work(world, fault):
+    owner, holder = world.cluster(2)
+    sent = queue_copied(world, owner, [holder])
+    owner.kill() if fault == "process" else break_store(owner, holder)
+    time.sleep(IDLE_TIME + 5)
+    if fault == "process":
+        holder.kill()
+        holder.start()
+    owner.wipe()
+    assert "out of date" not in force_leave(owner, holder)
+    expect_once(world, sent, [holder])
+
+
+def test_a_reboot_of_the_owner_causes_no_warning_and_leaves_no_doubt(world):
+    owner, holder = nodes = world.cluster(2)
+    sent = queue_copied(world, owner, [holder])
+
+    def doubtful():
+        return holder.get(f"copies/doubtful?node={owner.name}")["holders"]
+
+    owner.stop()
+    world.cut(owner)
+    wait_for(doubtful, "the end of the trust")
+    assert holder.sees()[owner.name] == "parked" and not status_shows(holder, "out of date")
+    world.heal()
+    owner.start()
+    world.settle(nodes)
+    wait_for(lambda: not doubtful(), "the comparison")
+    owner.wipe()
+    world.evict(owner, holder)
+    expect_once(world, sent, [holder])
+
+
 def join_after_death(world, settings, freezes=False):
     owner, holder = world.cluster(2, settings)
     new = world.node(settings, start=False).start(ready=False)
@@ -135,6 +191,7 @@ def test_mail_gets_no_second_holder_until_its_first_is_evicted(world, settings):
     # The join has waited 15 s for its vote. An owner looks for another holder after 30 s.
     time.sleep(20)
     assert not copies(new)
+    wait_for(lambda: f"force-leave {holder.name}" in advice(owner, "no second copy"), "the advice")
     world.evict(holder, owner)
     await_copies(owner, [new], len(sent))
     expect_once(world, sent, [owner])

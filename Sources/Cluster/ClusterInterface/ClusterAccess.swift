@@ -22,6 +22,8 @@ package struct MemberIdentity: Sendable, Hashable {
     package var isUnlinked: Bool
     /// The calls to it pass through another member.
     package var isOnDetour = false
+    /// It has stopped on purpose, and is still expected back.
+    package var isParked = false
     /// A witness only votes and runs etcd. The operator's token decides this, for as long as it is a member.
     package var isWitness: Bool
 

@@ -18,8 +18,6 @@ package final class SharedCluster: ClusterAccess {
         package var votingOnly: [MemberIdentity] = []
         /// All witnesses: also this node, and those that have left.
         package var witnesses: Set<NodeID> = []
-        /// Members that have stopped on purpose, and are still expected back.
-        package var parked: Set<NodeID> = []
         /// Members whose version has no shared tables and no calls.
         package var older: Set<NodeID> = []
         /// Members that are not known to run version 0.4.0 or later.

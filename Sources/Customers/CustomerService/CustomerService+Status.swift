@@ -76,8 +76,8 @@ extension CustomerService {
 
     /// Members are down, but all of them are parked.
     private var isOutagePlanned: Bool {
-        let down = context.cluster.voters.filter { !$0.isAlive }.map(\.id)
-        return !down.isEmpty && log.roster?.parked.isSuperset(of: down) == true
+        let down = context.cluster.voters.filter { !$0.isAlive }
+        return !down.isEmpty && down.allSatisfy(\.isParked)
     }
 
     var livingWriter: MemberIdentity? {

@@ -27,9 +27,18 @@ extension CopyService {
         let uncopied = counts.uncopied
         let note = NodeStatus.Problem(
             .ok, "\(uncopied.counted("queued message has", "queued messages have")) no second copy",
-            advice: "copies are made when a member can take them; see `chappe copies`")
+            advice: absentHolder.map(Self.advice(forAbsent:))
+                ?? "copies are made when a member can take them; see `chappe copies`")
         return [refusals, waitingMessages, unclaimedMessages, waitingCopies, takeOvers].flatMap { $0 }
             + (uncopied == 0 ? [] : [note])
+    }
+
+    /// A holder that is down, and whose term the members have not voided so far. Its copies cannot be made elsewhere.
+    private var absentHolder: String? {
+        let holders = store.state.withLock {
+            $0.links.filter { $0.hasCopies && $0.term.state == .voiding }.map(\.holder)
+        }
+        return holders.compactMap(context.member).first { !$0.isAlive }?.name
     }
 
     private var refusals: [NodeStatus.Problem] {
@@ -100,14 +109,15 @@ extension CopyService {
             let name = context.name(of: holding.owner)
             let (messages, them) = (holding.count.counted("message"), holding.count == 1 ? "it" : "them")
             let copies = "this node has \(holding.count == 1 ? "a copy" : "copies") of \(messages) of \(name)"
-            guard context.member(holding.owner) != nil else {
+            guard let owner = context.member(holding.owner) else {
                 return .init(
                     .degraded,
                     "this node has not yet taken over \(messages) of an evicted member",
                     advice: "wait a minute, and keep this node running")
             }
             let advice = Self.advice(forAbsent: name)
-            guard holding.stale == 0 else {
+            // A machine that reboots is silent, which makes the copies doubtful until it is back.
+            guard holding.stale == 0 || owner.isParked && !holding.isTimed else {
                 return NodeStatus.Problem(
                     .degraded,
                     holding.stale == 1

@@ -174,11 +174,27 @@ extension CopyTests {
         #expect(holds(at: holder) == (seconds == 1 ? [] : ["take-over"]))
     }
 
-    @Test("the mail of an owner whose store is sick is delivered after its eviction")
+    @Test("the silence of a parked owner raises no alert until its time is over")
+    func rebootingOwner() async throws {
+        try await copyWithoutTimedTakeOver()
+        await stop(member: 0)
+        cluster.setParked(true, member: 0)
+        cluster.clock.advance(by: .seconds(60))
+        await work(holder)
+        #expect(holder.service.problems.map(\.alert?.kind) == [nil])
+        #expect(holder.service.doubtfulCopies(of: "node1", releasing: false) == 1)
+        cluster.setParked(false, member: 0)
+        #expect(holder.service.problems.map(\.alert?.kind) == [.waitingMail])
+    }
+
+    @Test("the mail of an owner whose store is sick for long is delivered after its eviction")
     func sickOwnerIsEvicted() async throws {
         try await copyWithoutTimedTakeOver()
         owner.disk.deliveryRefusal = .sick(detail: "test")
-        await work(owner)
+        for _ in 0..<60 {
+            for node in [owner, holder] { await work(node) }
+            cluster.clock.advance(by: .seconds(1))
+        }
         await killOwner()
         await evictOwner(at: [holder])
         #expect(holds(at: holder) == [])

@@ -40,6 +40,10 @@ package final class FakeCluster: Sendable {
         state.withLock { $0.members[index].isAlive = isAlive }
     }
 
+    package func setParked(_ isParked: Bool, member index: Int) {
+        state.withLock { $0.members[index].isParked = isParked }
+    }
+
     package func putOnDetour(member index: Int) { state.withLock { $0.members[index].isOnDetour = true } }
 
     package func add(_ text: String, to table: OrderedTable, lifetime: Duration? = nil) {

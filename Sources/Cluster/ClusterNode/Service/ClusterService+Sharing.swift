@@ -19,7 +19,7 @@ extension ClusterService {
                 id: node, name: names[node] ?? "\(node)", isAlive: hasWay && state?.isPresent == true,
                 isUnlinked: !hasWay && (state == .alive || state == .draining),
                 isWitness: member.book.isWitness(node))
-            other.isOnDetour = member.detours[node] != nil
+            (other.isOnDetour, other.isParked) = (member.detours[node] != nil, state == .parked)
             return other
         }
         roster.others = others.filter { member.sharesMail(with: $0.id) }
@@ -30,7 +30,6 @@ extension ClusterService {
             roster.predecessors[successor.node] = Set(successor.succession?.predecessors ?? []).subtracting(
                 member.book.members)
         }
-        roster.parked = Set(member.states.filter { $0.value == .parked }.keys)
         roster.older = member.others.filter { member.abilities[$0]?.contains(.sharing) == false }
         roster.withoutAgreement = member.others.filter { member.abilities[$0]?.contains(.agreement) != true }
         roster.admitted = member.others.subtracting(member.history.absent).filter(member.sharesMail).union([

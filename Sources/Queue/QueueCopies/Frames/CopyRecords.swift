@@ -121,6 +121,8 @@ struct PairRecord: CopyFrame {
     /// The owner's `CopyContext.restore` when the term began.
     var ownerRestore: UInt64 = 0
     var evidence = Evidence.unknown
+    /// Until when `Evidence.ownerStopped` counts, in milliseconds of this node's time.
+    var ownerIdleUntil: UInt64 = 0
     /// From the owner's last requests; see `CopyRequest`.
     var currentAt: UInt64 = 0
     var hasObserver = false
@@ -149,6 +151,7 @@ struct PairRecord: CopyFrame {
         coder.field(13, &hasAsked)
         coder.field(14, &terms.patience)
         coder.field(15, &terms.usesEtcd)
+        coder.field(16, &ownerIdleUntil)
     }
 
     func change(for owner: NodeID) -> QueueChange {

@@ -114,7 +114,7 @@ struct HolderTerm: Sendable, Equatable {
     init(_ record: PairRecord, parkedFor: Duration = .zero, now: Timestamp) {
         (self.record, promisedAt) = (record, now + max(record.parkedFor, parkedFor))
         answeredAt = now
-        let freshness = Freshness(record.evidence)
+        let freshness = Freshness(record, now: now)
         let running: State = record.hasAsked ? .asking(freshness, MissedChanges()) : .holding(freshness)
         state = record.isTakenOver ? .takenOver(wasBehind: record.wasBehind, record.missed) : running
     }
@@ -146,8 +146,9 @@ struct HolderTerm: Sendable, Equatable {
             return []
         case (_, .tick(let situation)): return tick(situation, now)
         case (_, .questioned(let situation)):
+            if !isTimed { freshness?.expire(now: now) }
             // The owner may have run again and delivered, unseen by this node.
-            return !isDoubtful && situation.owner == .silent ? [.askObservers] : []
+            return storing(record) + (!isDoubtful && situation.owner == .silent ? [.askObservers] : [])
         case (_, .observed(let lapses, let count, let situation)):
             return judge(lapses, of: count, situation, now)
         case (.asking(_, let missed), .verdict(let verdict, let situation)):
@@ -250,8 +251,10 @@ struct HolderTerm: Sendable, Equatable {
     private mutating func storing(_ changed: PairRecord) -> [Action] {
         var new = changed
         switch state {
-        case .holding(let freshness): new.evidence = freshness.evidence
-        case .asking(let freshness, _): (new.evidence, new.hasAsked) = (freshness.evidence, true)
+        case .holding(let freshness): freshness.store(in: &new)
+        case .asking(let freshness, _):
+            freshness.store(in: &new)
+            new.hasAsked = true
         case .takenOver(let wasBehind, let missed):
             (new.isTakenOver, new.wasBehind, new.missed) = (true, wasBehind, missed)
         }

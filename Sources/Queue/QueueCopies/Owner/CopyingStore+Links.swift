@@ -163,8 +163,16 @@ extension CopyingStore {
     }
 
     /// An owner that cannot deliver says so once and then makes no calls, so that its holders take over.
+    ///
+    /// Without a take-over by time it repeats that, because its machine refuses no connection that would keep the copies trusted.
     private func fallSilent(_ index: Int) async {
-        guard link(index, { $0.hasCopies && $0.term.state == .open && !$0.knowsOfStop }) else { return }
+        let (terms, now) = (terms, context.uptime())
+        let isDue = link(index) {
+            $0.hasCopies && $0.term.state == .open
+                && (!$0.knowsOfStop
+                    || terms.patience == nil && $0.term.needsCall(hasCopies: true, terms: terms, now: now))
+        }
+        guard isDue else { return }
         _ = try? await call(CopyCall.write, index) { $0.stops = true }
     }
 

@@ -58,6 +58,8 @@ struct HolderTermTests {
 
     enum Step: Sendable {
         case call(Int), catchUp(Int), stop(Int), refusal(Int), tick(Int), restart(Int)
+        /// One refusal and one tick each second, from then until the eviction.
+        case refusals(from: Int)
     }
 
     struct Case: Sendable {
@@ -73,15 +75,24 @@ struct HolderTermTests {
     static let id = QueueID(high: 1, low: 1)
     static let evictions: [Case] = [
         Case([], .doubtful, .doubtful),
-        Case([.refusal(4)], .current, .current),
-        Case([.refusal(5)], .doubtful, .doubtful),
-        Case([.stop(1)], .current, .current),
-        Case([.refusal(1), .tick(2), .restart(30)], .current, .current),
-        Case([.restart(30), .refusal(30)], .doubtful, .current),
-        Case([.tick(9), .restart(30), .refusal(30)], .doubtful, .doubtful),
-        Case([.call(20), .refusal(20)], .doubtful, .doubtful),
-        Case([.tick(9), .catchUp(20), .refusal(21)], .current, .current),
-        Case([.refusal(1), .call(1), .refusal(2)], .current, .current),
+        Case([.refusals(from: 4)], .current, .current),
+        Case([.refusals(from: 5)], .doubtful, .doubtful),
+        Case([.stop(1), .refusals(from: 31)], .current, .current),
+        Case([.stop(1), .refusals(from: 32)], .doubtful, .doubtful),
+        Case([.refusal(4)], .doubtful, .doubtful),
+        Case([.refusal(4), .refusal(34), .refusal(60)], .current, .current),
+        Case([.refusal(4), .refusal(35), .refusal(60)], .doubtful, .doubtful),
+        Case([.refusal(1), .tick(2), .restart(30), .refusals(from: 30)], .current, .current),
+        Case([.refusal(1), .tick(2), .restart(32), .refusals(from: 32)], .doubtful, .doubtful),
+        Case([.refusal(1), .refusal(25), .tick(25), .restart(50), .refusals(from: 50)], .current, .current),
+        Case(
+            [.refusal(1), .refusal(25), .tick(25), .restart(10), .refusals(from: 10)], .doubtful, .doubtful),
+        Case([.restart(30), .refusals(from: 30)], .doubtful, .current),
+        Case([.tick(9), .restart(30), .refusals(from: 30)], .doubtful, .doubtful),
+        Case([.call(20), .refusals(from: 20)], .doubtful, .doubtful),
+        Case([.tick(9), .catchUp(20), .refusals(from: 21)], .current, .current),
+        Case([.refusal(1), .call(1), .refusals(from: 2)], .current, .current),
+        Case([.refusal(1), .refusal(20), .call(21), .refusals(from: 22)], .doubtful, .current),
         Case([.refusal(1), .catchUp(20)], .doubtful, .doubtful),
     ]
 
@@ -96,6 +107,11 @@ struct HolderTermTests {
                 case .call(let time): holder.call(time)
                 case .catchUp(let time): holder.call(time, isCurrent: true)
                 case .refusal(let time): holder.at(time, .ownerStopped)
+                case .refusals(let first):
+                    for time in first..<90 {
+                        holder.at(time, .ownerStopped)
+                        holder.tick(time)
+                    }
                 case .tick(let time): holder.tick(time)
                 case .restart(let time): holder.restart(time)
                 case .stop(let time):
@@ -117,7 +133,36 @@ struct HolderTermTests {
         holder.request.callInterval = nil
         holder.call(1)
         holder.at(12, .ownerStopped)
-        #expect(holder.tick(90, owner: .evicted) == .current)
+        #expect(holder.tick(20, owner: .evicted) == .current)
+    }
+
+    @Test("refused connections cause one write in five seconds")
+    func writesWhileRefused() {
+        var holder = Holder(isTimed: false, hasObserver: false)
+        let writes = (0..<60).count { time in
+            holder.at(time, .ownerStopped)
+            return !holder.at(time, .tick(holder.situation)).isEmpty
+        }
+        #expect(writes == 12)
+    }
+
+    @Test("a question before the first tick finds that the holder was down for too long")
+    func questionAfterStart() {
+        var holder = Holder(isTimed: false, hasObserver: false)
+        holder.at(1, .ownerStopped)
+        holder.tick(1)
+        holder.restart(600)
+        holder.at(600, .questioned(holder.situation))
+        #expect(holder.term.isDoubtful && holder.disk.evidence == .behind)
+    }
+
+    @Test("with a take-over by time, the silence after an owner's stop makes no copy doubtful")
+    func silenceAfterStop() {
+        var holder = Holder(isTimed: true, hasObserver: false)
+        holder.at(1, .ownerStopped)
+        holder.tick(1)
+        holder.restart(600)
+        #expect(holder.tick(605) == .current)
     }
 
     @Test(
