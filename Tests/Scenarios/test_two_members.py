@@ -5,8 +5,9 @@ import time
 import pytest
 from harness import store, wait_for
 from test_copies import await_copies, await_deferral, copies, expect_once, queue_copied, queued, status_shows
+from test_replacement import line_for
 from test_store_failure import break_store
-from test_take_over import force_leave, held, start_together
+from test_take_over import cut_off, force_leave, held, start_together
 
 WAITS = "may have taken the mail over"
 # A holder trusts the copies of a stopped owner for this many seconds after the last sign.
@@ -107,12 +108,42 @@ def test_the_copies_stay_trusted_while_their_owner_is_seen_not_to_work(world, fa
     owner, holder = world.cluster(2)
     sent = queue_copied(world, owner, [holder])
     owner.kill() if fault == "process" else break_store(owner, holder)
+    time.sleep(IDLE_TIME / 2)
+    holder.kill()
+    holder.start()
     time.sleep(IDLE_TIME + 5)
-    if fault == "process":
-        holder.kill()
-        holder.start()
+    assert fault == "process" or not status_shows(owner, "no second copy")
     owner.wipe()
     assert "out of date" not in force_leave(owner, holder)
+    expect_once(world, sent, [holder])
+
+
+def test_the_copies_stay_trusted_while_the_holder_cannot_store_the_refusals(world):
+    owner, holder = world.cluster(2)
+    sent = queue_copied(world, owner, [holder])
+    owner.wipe()
+    wait_for(lambda: holder.sees()[owner.name] == "dead", "the death")
+    holder.refuse_writes()
+    holder.await_problem("store cannot write")
+    time.sleep(IDLE_TIME + 5)
+    holder.refuse_writes(False)
+    wait_for(lambda: not status_shows(holder, "store cannot write"), "the recovery")
+    assert "out of date" not in force_leave(owner, holder)
+    expect_once(world, sent, [holder])
+
+
+def test_a_replacement_line_says_that_the_mail_of_a_silent_member_is_held(world):
+    owner, holder = world.cluster(2)
+    line = line_for(owner, holder)
+    sent = queue_copied(world, owner, [holder])
+    cut_off(world, owner, holder)
+    owner.wipe()
+    world.heal()
+    wait_for(lambda: holder.sees()[owner.name] == "dead", "the death")
+    joined = owner.start(ready=False).run(*line)
+    assert joined.returncode == 0 and f"mail is held on {holder.name}" in joined.stderr, joined.stderr
+    wait_for(lambda: held(holder) == len(sent), "the held mail")
+    holder.must("queue", "release", "--held-by", "take-over", "--yes", "--reason", "scenario")
     expect_once(world, sent, [holder])
 
 
@@ -197,7 +228,8 @@ def test_mail_gets_no_second_holder_until_its_first_is_evicted(world, settings):
     expect_once(world, sent, [owner])
 
 
-def test_force_leave_knows_that_the_owner_has_run_again_while_its_holder_was_stopped(world):
+@pytest.mark.parametrize("new_member", ["running", "dead"])
+def test_force_leave_knows_that_the_owner_has_run_again_while_its_holder_was_stopped(world, new_member):
     owner, holder = world.cluster(2)
     new = world.node(start=False).start(ready=False)
     sent = queue_copied(world, owner, [holder])
@@ -208,8 +240,10 @@ def test_force_leave_knows_that_the_owner_has_run_again_while_its_holder_was_sto
     expect_once(world, sent, [owner])
     wait_for(lambda: has_lapse(new), "the owner's report")
     owner.kill()
+    if new_member == "dead":
+        new.kill()
     holder.start(ready=False)
-    wait_for(lambda: holder.sees().get(new.name) == "alive", "the new member")
+    wait_for(lambda: holder.sees().get(new.name) == ("dead" if new_member == "dead" else "alive"), "the new member")
     assert f"{len(sent)} messages may be out of date" in force_leave(owner, holder)
 
 

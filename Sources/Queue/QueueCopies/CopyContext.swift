@@ -25,6 +25,8 @@ package protocol CopyHost: AnyObject, Sendable {
     var isScheduled: Bool { get }
     /// Is asked only while this node's mail is not copied.
     var storedMessages: Int { get }
+    /// The queued messages that wait for an operator, because their copies were doubtful.
+    var heldAfterTakeOver: Int { get }
     /// They change while the node runs, such as when the cluster gets its third member.
     var takeOverTerms: TakeOverTerms { get }
     func newID() -> QueueID
@@ -100,6 +102,8 @@ enum Verdict: Sendable, Equatable {
 }
 
 extension CopyHost {
+    package var heldAfterTakeOver: Int { 0 }
+
     package func likelyMember(for envelope: Envelope) -> NodeID? { nil }
 
     func verdict(on wish: TermVerdict, about other: NodeID, usesEtcd: Bool) async -> Verdict {

@@ -43,6 +43,8 @@ package struct CopyReport: Codable, Sendable {
         package var held: Int
         /// Its messages that another member has queued too. Only with `verify`.
         package var doubled: Int?
+        /// The messages that it holds after a take-over, or is about to, because their copies may be out of date.
+        package var doubtful: Int?
     }
 
     package var schema = AdminAPI.schema

@@ -33,12 +33,10 @@ extension CopyService {
             + (uncopied == 0 ? [] : [note])
     }
 
-    /// A holder that is down, and whose term the members have not voided so far. Its copies cannot be made elsewhere.
+    /// A holder that is down and not expected back. Until its term ends, no other member gets its copies.
     private var absentHolder: String? {
-        let holders = store.state.withLock {
-            $0.links.filter { $0.hasCopies && $0.term.state == .voiding }.map(\.holder)
-        }
-        return holders.compactMap(context.member).first { !$0.isAlive }?.name
+        let holders = store.state.withLock { $0.links.filter(\.hasCopies).map(\.holder) }
+        return holders.compactMap(context.member).first { !$0.isAlive && !$0.isParked }?.name
     }
 
     private var refusals: [NodeStatus.Problem] {

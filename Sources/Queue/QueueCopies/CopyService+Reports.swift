@@ -41,7 +41,10 @@ extension CopyService {
     func answerReportCalls() {
         let (cluster, records) = (context.cluster, context.store)
         cluster.answer(Self.countCall, to: Bool.self) { [weak self] in
-            $0 ? try await self?.verify() : self?.counts
+            guard let self else { return CopyReport.Member?.none }
+            var counts = $0 ? try await verify() : counts
+            counts.doubtful = holder.copiesToHold + (store.host?.heldAfterTakeOver ?? 0)
+            return counts
         }
         cluster.answer(CopyCall.queued) { ids, _ in
             await withTaskExecutorPreference(DiskExecutor.shared) {

@@ -103,6 +103,8 @@ extension RelayNode: CopyHost {
 
     package var storedMessages: Int { queuedMessages + (quarantinedMessages ?? 0) }
 
+    package var heldAfterTakeOver: Int { dispatcher.status.heldForReview[.takeOver] ?? 0 }
+
     package func newID() -> QueueID { ids.next(at: WallClock.now()) }
 
     package func policy(for envelope: Envelope) -> CopyPolicy {

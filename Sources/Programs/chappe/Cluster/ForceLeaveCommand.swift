@@ -18,8 +18,9 @@ struct ForceLeaveCommand: ReportingCommand {
             members do not answer, because then this node is probably the one that is cut off. It needs the \
             operator's key.
 
-            If the member may have worked on while it was cut off, the copies of its mail become held mail. The \
-            command then offers to release them. --yes alone does not release them.
+            If the member may have worked without contact to the others, the copies of its mail become held mail. \
+            A machine that is switched off looks the same as one that is cut off. The command then offers to \
+            release the mail. --yes alone does not release it.
             """)
 
     @OptionGroup var node: NodeOptions
@@ -63,8 +64,12 @@ struct ForceLeaveCommand: ReportingCommand {
                     "the replacement lines for \(row.name) stay valid; to end them: "
                         + "`chappe join-cmd --name \(row.name) --revoke`"))
         }
-        let doubtful = warnOfDoubtfulCopies(of: row, client, screen)
-        if !yes { try screen.requireConfirmation(to: "evict \(row.name)") }
+        var doubtful = warnOfDoubtfulCopies(of: row, client, screen)
+        if !yes {
+            try screen.requireConfirmation(to: "evict \(row.name)")
+            // Copies can become doubtful while the question waits.
+            if doubtful.isEmpty { doubtful = warnOfDoubtfulCopies(of: row, client, screen) }
+        }
         let holders = try offerRelease(of: row, at: doubtful, client, screen)
         let answer = try keyHolder.order(
             Order.Subject(.eviction, try row.id.octets), reason: reason, expires: nil)
@@ -86,7 +91,7 @@ struct ForceLeaveCommand: ReportingCommand {
         screen.warn(
             Table.harmless(
                 "the copies of \(Wording.count(holders.values.reduce(0, +), "message")) may be out of date: if "
-                    + "\(row.name) was cut off and worked on, it may have delivered, held or deleted this mail"
+                    + "\(row.name) has run without contact to the others, it may have delivered, held or deleted this mail"
                     + (release ? "" : ". Without a release (--release), it becomes held mail")))
         return holders.keys.sorted()
     }
@@ -104,9 +109,10 @@ struct ForceLeaveCommand: ReportingCommand {
         return holders.filter { released.unanswered[$0] != nil }
     }
 
-    private static func advice(heldAt holders: [String]) -> String {
+    static func advice(heldAt holders: [String]) -> String {
         "mail is held on \(holders.joined(separator: ", ")): list it there with `chappe queue ls --held-by take-over`, "
-            + "and run `chappe queue sort`; `chappe queue release --held-by take-over` sends all of it"
+            + "and run `chappe queue sort` (runbooks/restore-backup.md); "
+            + "`chappe queue release --held-by take-over` sends all of it"
     }
 
     static func warnings(_ row: MemberRow) -> [String] {

@@ -3,6 +3,7 @@ import AdminProtocol
 import ArgumentParser
 import Membership
 import NodeConfiguration
+import QueueCopies
 import SharedConfiguration
 
 /// `chappe join HOST:PORT --token T`: this node becomes a member.
@@ -58,7 +59,18 @@ struct JoinCommand: ReportingCommand {
         if takesMail, let obstacle = (try? client.get(Routes.status))?.intake.stopped {
             screen.warn(Table.harmless("chappe: no mail is accepted yet: \(obstacle); see `chappe status`"))
         }
+        warnOfHeldMail(client, on: screen)
         return outcome
+    }
+
+    /// A replacement evicts a member without the questions of `force-leave`.
+    private func warnOfHeldMail(_ client: AdminClient, on screen: Screen) {
+        guard let holders = try? client.get(Routes.copies).members.filter({ $1.doubtful ?? 0 > 0 }).keys,
+            !holders.isEmpty
+        else { return }
+        let advice = ForceLeaveCommand.advice(heldAt: holders.sorted())
+        screen.warn(
+            Table.harmless("chappe: a lost member may have delivered some of its mail, so that \(advice)"))
     }
 
     /// Returns the members once the node is ready. Nil for a witness, which has no name here, and for an old node.

@@ -61,7 +61,7 @@ struct StoreRestoreCommand: ScreenCommand {
         for line in report.lines { screen.say(Table.harmless(line)) }
         for problem in report.problems { screen.warn(Table.harmless("chappe: \(problem)")) }
         screen.say(
-            "Start the node, then run `chappe status`. Mail that may have been delivered since the backup is held."
+            "Start the node, then run `chappe doctor`. Mail that may have been delivered since the backup is held, here or on other members."
         )
         return report.problems.isEmpty ? .ok : .partial
     }

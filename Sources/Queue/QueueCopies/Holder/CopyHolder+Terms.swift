@@ -43,6 +43,16 @@ extension CopyHolder {
         }
     }
 
+    /// The copies of evicted owners that are about to become held mail.
+    var copiesToHold: Int {
+        state.withLock { state in
+            state.pairs.filter {
+                state.gone[$0] == .evicted && ($1.term.isDoubtful || $1.term.record.wasBehind)
+            }
+            .values.reduce(0) { $0 + $1.copies.places.count }
+        }
+    }
+
     func member(_ node: NodeID, is availability: MemberAvailability) {
         if availability == .evicted { feed(.ownerStopped, node) }
         state.withLock {

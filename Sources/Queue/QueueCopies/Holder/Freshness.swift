@@ -48,6 +48,8 @@ enum Freshness: Sendable, Equatable {
         }
     }
 
+    var isOwnerStopped: Bool { if case .ownerStopped = self { true } else { false } }
+
     /// Whether the holder waits for a request that is current.
     var needsCatchUp: Bool { self == .interrupted || self == .behind }
 
@@ -64,8 +66,9 @@ enum Freshness: Sendable, Equatable {
         switch self {
         case _ where request.isCurrent || !hasCopies: self = renewed
         case .current(let until): self = isTimed || now <= until ? renewed : .behind
-        // A request that was on its way may be handled after the stop was seen.
-        case .ownerStopped(let until, _): self = now <= until ? renewed : .interrupted
+        // A request that was on its way may be handled after the stop was seen. A sick owner repeats its stop.
+        case .ownerStopped(let until, let idleUntil):
+            self = now <= (request.stops ? idleUntil : until) ? renewed : .interrupted
         case .interrupted, .behind: break
         }
     }

@@ -119,6 +119,14 @@ struct HolderTerm: Sendable, Equatable {
         state = record.isTakenOver ? .takenOver(wasBehind: record.wasBehind, record.missed) : running
     }
 
+    /// After a failed write, the disk lacks the refused connections that the machine before this one has seen.
+    mutating func keepSigns(of old: HolderTerm) {
+        guard old.record.term == record.term, freshness?.isOwnerStopped == true,
+            case .ownerStopped(_, let idleUntil) = old.freshness
+        else { return }
+        freshness = .ownerStopped(currentUntil: .longAgo, idleUntil: idleUntil)
+    }
+
     mutating func handle(_ event: Event, now: Timestamp) -> [Action] {
         switch (state, event) {
         case (_, .tick(let situation)) where isObsolete(for: situation.identity):
@@ -148,7 +156,8 @@ struct HolderTerm: Sendable, Equatable {
         case (_, .questioned(let situation)):
             if !isTimed { freshness?.expire(now: now) }
             // The owner may have run again and delivered, unseen by this node.
-            return storing(record) + (!isDoubtful && situation.owner == .silent ? [.askObservers] : [])
+            let isAway = situation.owner == .silent || freshness?.isOwnerStopped == true
+            return storing(record) + (!isDoubtful && isAway ? [.askObservers] : [])
         case (_, .observed(let lapses, let count, let situation)):
             return judge(lapses, of: count, situation, now)
         case (.asking(_, let missed), .verdict(let verdict, let situation)):
@@ -194,6 +203,11 @@ struct HolderTerm: Sendable, Equatable {
         // † The third member is gone, so the owner may have gone on alone. Only the owner has a record of that.
         if count == 0, !isAsking, !situation.isTimed, situation.owner != .evicted {
             freshness?.expire(now: now)
+        }
+        // † An owner that starts again and reaches an observer delivers at once, and only the observers know that.
+        if freshness?.isOwnerStopped == true, !isTimed, situation.owner != .evicted, lapses.count * 2 < count
+        {
+            freshness = .behind
         }
         if freshness == .interrupted, !isDoubtful, lapses.isEmpty || lapses.count * 2 < count {
             guard count == 0 || isOverdue(situation, now) else { return [] }

@@ -13,6 +13,9 @@ extension CopyingStore {
         var description: String { "the holder is running, but has not answered in time" }
     }
 
+    /// How often an owner with a sick store repeats that it has stopped.
+    private static let stopInterval = Duration.seconds(2)
+
     /// Reads a part of a link. A copy of the whole would make the next change copy its outbox.
     func link<Value: Sendable>(_ index: Int, _ read: (HolderLink) -> Value) -> Value {
         state.withLock { read($0.links[index]) }
@@ -125,9 +128,8 @@ extension CopyingStore {
         let (terms, hasObserver) = window?.conditions ?? conditions
         try await handle(.calling(patience: terms.patience), index)
         let sentAt = context.uptime()
-        var request = link(index) { $0.request(terms, now: sentAt) }
+        var request = request(index, (terms, hasObserver), round: window?.round ?? newRound(), now: sentAt)
         request.terms.patience = terms.patience.map { $0 + more }
-        (request.hasObserver, request.life, request.round) = (hasObserver, life, window?.round ?? newRound())
         fill(&request)
         let octets = try await timedCall(name, request, index, sentAt: sentAt)
         guard let answer = CopyAnswer(octets: octets) else { throw CallFailure("its answer cannot be read") }
@@ -137,6 +139,14 @@ extension CopyingStore {
         }
         for action in actions { try await perform(action, index) }
         return answer
+    }
+
+    private func request(
+        _ index: Int, _ conditions: (terms: TakeOverTerms, hasObserver: Bool), round: UInt64, now: Timestamp
+    ) -> CopyRequest {
+        var request = link(index) { $0.request(conditions.terms, now: now) }
+        (request.hasObserver, request.life, request.round) = (conditions.hasObserver, life, round)
+        return request
     }
 
     private func timedCall(
@@ -163,17 +173,23 @@ extension CopyingStore {
     }
 
     /// An owner that cannot deliver says so once and then makes no calls, so that its holders take over.
-    ///
-    /// Without a take-over by time it repeats that, because its machine refuses no connection that would keep the copies trusted.
     private func fallSilent(_ index: Int) async {
-        let (terms, now) = (terms, context.uptime())
-        let isDue = link(index) {
-            $0.hasCopies && $0.term.state == .open
-                && (!$0.knowsOfStop
-                    || terms.patience == nil && $0.term.needsCall(hasCopies: true, terms: terms, now: now))
-        }
-        guard isDue else { return }
+        guard link(index, { $0.hasCopies && $0.term.state == .open }) else { return }
+        guard !link(index, \.knowsOfStop) else { return await repeatStop(index) }
         _ = try? await call(CopyCall.write, index) { $0.stops = true }
+    }
+
+    /// Without a take-over by time, the holder trusts a stop only for `Freshness.idleTime`.
+    ///
+    /// The answer is ignored. It could ask for a comparison, which this store cannot make.
+    private func repeatStop(_ index: Int) async {
+        let (conditions, now) = (conditions, context.uptime())
+        guard conditions.terms.patience == nil, link(index, \.stopRepeatedAt) <= now - Self.stopInterval
+        else { return }
+        state.withLock { $0.links[index].stopRepeatedAt = now }
+        var request = request(index, conditions, round: newRound(), now: now)
+        request.stops = true
+        _ = try? await timedCall(CopyCall.write, request, index, sentAt: now)
     }
 
     /// Sends what is waiting, and asks the holder to wait longer for this node.

@@ -72,6 +72,7 @@ struct HolderLink {
     var reported = Reported.nothing
     /// The last request that the holder has answered had `stops`.
     var knowsOfStop = false
+    var stopRepeatedAt = Timestamp.longAgo
     /// From the holder's last answer. False after a failure, because the holder may run an older version now.
     var takesPacked = false
     /// The members were told that the copies up to this term are replaced.

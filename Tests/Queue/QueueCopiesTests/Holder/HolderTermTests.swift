@@ -79,6 +79,8 @@ struct HolderTermTests {
         Case([.refusals(from: 5)], .doubtful, .doubtful),
         Case([.stop(1), .refusals(from: 31)], .current, .current),
         Case([.stop(1), .refusals(from: 32)], .doubtful, .doubtful),
+        Case([.stop(1), .restart(20), .stop(25), .stop(50), .stop(75)], .current, .current),
+        Case([.stop(1), .restart(20), .stop(35), .stop(50), .stop(75)], .doubtful, .current),
         Case([.refusal(4)], .doubtful, .doubtful),
         Case([.refusal(4), .refusal(34), .refusal(60)], .current, .current),
         Case([.refusal(4), .refusal(35), .refusal(60)], .doubtful, .doubtful),
@@ -154,6 +156,18 @@ struct HolderTermTests {
         holder.restart(600)
         holder.at(600, .questioned(holder.situation))
         #expect(holder.term.isDoubtful && holder.disk.evidence == .behind)
+    }
+
+    @Test(
+        "a stopped owner's copies are doubtful if a question finds the observer silent",
+        arguments: [true, false])
+    func questionWithObserver(answers: Bool) {
+        var holder = Holder(isTimed: false)
+        holder.at(1, .ownerStopped)
+        if !answers { holder.lapses = [] }
+        holder.situation.owner = .alive
+        holder.at(20, .questioned(holder.situation))
+        #expect(holder.tick(21, owner: .evicted) == (answers ? .current : .doubtful))
     }
 
     @Test("with a take-over by time, the silence after an owner's stop makes no copy doubtful")
