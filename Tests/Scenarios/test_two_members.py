@@ -118,6 +118,19 @@ def test_the_copies_stay_trusted_while_their_owner_is_seen_not_to_work(world, fa
     expect_once(world, sent, [holder])
 
 
+def test_the_copies_stay_trusted_if_the_owners_store_fails_while_its_holder_restarts(world):
+    owner, holder = world.cluster(2)
+    sent = queue_copied(world, owner, [holder])
+    holder.stop()
+    owner.refuse_writes()
+    wait_for(lambda: owner.send() and status_shows(owner, "store cannot write"), "the failure of the store")
+    holder.start()
+    time.sleep(IDLE_TIME + 5)
+    owner.wipe()
+    assert "out of date" not in force_leave(owner, holder)
+    expect_once(world, sent, [holder])
+
+
 def test_the_copies_stay_trusted_while_the_holder_cannot_store_the_refusals(world):
     owner, holder = world.cluster(2)
     sent = queue_copied(world, owner, [holder])

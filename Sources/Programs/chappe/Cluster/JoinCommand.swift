@@ -70,7 +70,7 @@ struct JoinCommand: ReportingCommand {
         else { return }
         let advice = ForceLeaveCommand.advice(heldAt: holders.sorted())
         screen.warn(
-            Table.harmless("chappe: a lost member may have delivered some of its mail, so that \(advice)"))
+            Table.harmless("chappe: since a member was lost, \(advice)"))
     }
 
     /// Returns the members once the node is ready. Nil for a witness, which has no name here, and for an old node.

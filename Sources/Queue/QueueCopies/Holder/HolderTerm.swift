@@ -103,6 +103,8 @@ struct HolderTerm: Sendable, Equatable {
     private var answeredAt: Timestamp
     /// Whether enough observers have answered since the start.
     private var hasObserved = false
+    /// Whether `needsNewObserver` was true at the last question, and too few have answered.
+    private var lacksNewObserver = false
     /// Is set at the first question after an eviction. The members often cannot answer that one, because they reconnect.
     private var givesUpAt = Timestamp.forever
     /// The last vote that the owner did not answer. A call of the owner resets it.
@@ -157,7 +159,7 @@ struct HolderTerm: Sendable, Equatable {
             if !isTimed { freshness?.expire(now: now) }
             // The owner may have run again and delivered, unseen by this node.
             let isAway = situation.owner == .silent || freshness?.isOwnerStopped == true
-            return storing(record) + (!isDoubtful && isAway ? [.askObservers] : [])
+            return storing(record) + (isAway && (!isDoubtful || lacksNewObserver) ? [.askObservers] : [])
         case (_, .observed(let lapses, let count, let situation)):
             return judge(lapses, of: count, situation, now)
         case (.asking(_, let missed), .verdict(let verdict, let situation)):
@@ -173,7 +175,9 @@ struct HolderTerm: Sendable, Equatable {
         // An owner that has left has given its mail away.
         guard situation.owner != .left else { return [.end(byVerdict: false)] }
         if !isTimed { freshness?.expire(now: now) }
-        guard isDue(situation, now) || needsEarlyJudgement(situation, now) else { return storing(record) }
+        guard isDue(situation, now) || needsEarlyJudgement(situation, now) || lacksNewObserver else {
+            return storing(record)
+        }
         if situation.owner == .evicted { givesUpAt = min(givesUpAt, now + Self.verdictPatience) }
         return storing(record) + [.askObservers]
     }
@@ -204,11 +208,9 @@ struct HolderTerm: Sendable, Equatable {
         if count == 0, !isAsking, !situation.isTimed, situation.owner != .evicted {
             freshness?.expire(now: now)
         }
-        // † An owner that starts again and reaches an observer delivers at once, and only the observers know that.
-        if freshness?.isOwnerStopped == true, !isTimed, situation.owner != .evicted, lapses.count * 2 < count
-        {
-            freshness = .behind
-        }
+        // The node that replaces an evicted owner is an observer too, and may be starting.
+        lacksNewObserver =
+            needsNewObserver && lapses.count * 2 < count && (situation.owner != .evicted || lacksNewObserver)
         if freshness == .interrupted, !isDoubtful, lapses.isEmpty || lapses.count * 2 < count {
             guard count == 0 || isOverdue(situation, now) else { return [] }
             freshness = .behind
@@ -305,7 +307,16 @@ extension HolderTerm {
     var isAsking: Bool { if case .asking = state { true } else { false } }
 
     /// Whether the copies can only become held mail.
-    var isDoubtful: Bool { freshness == .behind || freshness == .interrupted && !record.hasObserver }
+    var isDoubtful: Bool {
+        freshness == .behind || freshness == .interrupted && !record.hasObserver
+            || needsNewObserver && lacksNewObserver
+    }
+
+    /// † An owner that starts again and reaches an observer delivers at once. One that has joined since the owner's stop has no
+    /// vote, so the verdict does not wait for its report.
+    private var needsNewObserver: Bool {
+        freshness?.isOwnerStopped == true && !isTimed && !record.hasObserver
+    }
 
     /// Whether the owner's time is over, and the holder waits for the other members.
     func waitsForMembers(_ situation: Situation, now: Timestamp) -> Bool {

@@ -174,8 +174,9 @@ extension CopyingStore {
 
     /// An owner that cannot deliver says so once and then makes no calls, so that its holders take over.
     private func fallSilent(_ index: Int) async {
-        guard link(index, { $0.hasCopies && $0.term.state == .open }) else { return }
+        guard link(index, { $0.hasCopies && $0.term.isRunning }) else { return }
         guard !link(index, \.knowsOfStop) else { return await repeatStop(index) }
+        guard link(index, \.term.state) == .open else { return }
         _ = try? await call(CopyCall.write, index) { $0.stops = true }
     }
 

@@ -159,15 +159,26 @@ struct HolderTermTests {
     }
 
     @Test(
-        "a stopped owner's copies are doubtful if a question finds the observer silent",
-        arguments: [true, false])
-    func questionWithObserver(answers: Bool) {
-        var holder = Holder(isTimed: false)
+        "a stopped owner's copies are doubtful only while an observer without a vote is silent",
+        arguments: [true, false], [true, false])
+    func silentObserver(hasVote: Bool, returns: Bool) {
+        var holder = Holder(isTimed: false, hasObserver: hasVote)
         holder.at(1, .ownerStopped)
-        if !answers { holder.lapses = [] }
-        holder.situation.owner = .alive
+        (holder.request.hasObserver, holder.lapses, holder.situation.owner) = (true, [], .alive)
         holder.at(20, .questioned(holder.situation))
-        #expect(holder.tick(21, owner: .evicted) == (answers ? .current : .doubtful))
+        #expect(holder.term.isDoubtful == !hasVote)
+        if returns { holder.lapses = [Lapse(holder: .blank)] }
+        holder.tick(21)
+        #expect(holder.term.isDoubtful == (!hasVote && !returns))
+        #expect(holder.tick(22, owner: .evicted) == (hasVote || returns ? .current : .doubtful))
+    }
+
+    @Test("a replacement that does not answer yet makes no copy doubtful")
+    func silentReplacement() {
+        var holder = Holder(isTimed: false, hasObserver: false)
+        holder.at(1, .ownerStopped)
+        holder.request.hasObserver = true
+        #expect(holder.tick(20, owner: .evicted) == .current)
     }
 
     @Test("with a take-over by time, the silence after an owner's stop makes no copy doubtful")
