@@ -43,7 +43,7 @@ package struct CopyReport: Codable, Sendable {
         package var held: Int
         /// Its messages that another member has queued too. Only with `verify`.
         package var doubled: Int?
-        /// The messages that it holds after a take-over, or is about to, because their copies may be out of date.
+        /// Its messages with the hold `take-over`, and the copies that are about to get that hold.
         package var doubtful: Int?
     }
 

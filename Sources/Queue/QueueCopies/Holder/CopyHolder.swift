@@ -73,7 +73,7 @@ final class CopyHolder: Sendable {
         var term = record.map { HolderTerm($0, parkedFor: parkedFor, now: context.uptime()) }
         let (copies, voids) = (HeldCopies(try places(.copy, of: owner)), try places(.voidCopy, of: owner))
         state.withLock {
-            if let old = $0.pairs[owner]?.term { term?.keepSigns(of: old) }
+            if let old = $0.pairs[owner]?.term { term?.keepDeadline(of: old) }
             $0.pairs[owner] = term.map { .init(term: $0, copies: copies) }
             $0.voids[owner] = voids.isEmpty ? nil : VoidCopies(places: voids)
             $0.unreliable.remove(owner)

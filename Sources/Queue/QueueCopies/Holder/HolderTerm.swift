@@ -103,7 +103,7 @@ struct HolderTerm: Sendable, Equatable {
     private var answeredAt: Timestamp
     /// Whether enough observers have answered since the start.
     private var hasObserved = false
-    /// Whether `needsNewObserver` was true at the last question, and too few have answered.
+    /// A new observer may have a report of the owner, and did not answer the last call. Each tick asks again.
     private var lacksNewObserver = false
     /// Is set at the first question after an eviction. The members often cannot answer that one, because they reconnect.
     private var givesUpAt = Timestamp.forever
@@ -121,8 +121,8 @@ struct HolderTerm: Sendable, Equatable {
         state = record.isTakenOver ? .takenOver(wasBehind: record.wasBehind, record.missed) : running
     }
 
-    /// After a failed write, the disk lacks the refused connections that the machine before this one has seen.
-    mutating func keepSigns(of old: HolderTerm) {
+    /// Call it when the term is read again after a failed write. Refused connections may have moved the deadline since it was stored.
+    mutating func keepDeadline(of old: HolderTerm) {
         guard old.record.term == record.term, freshness?.isOwnerStopped == true,
             case .ownerStopped(_, let idleUntil) = old.freshness
         else { return }
@@ -208,7 +208,7 @@ struct HolderTerm: Sendable, Equatable {
         if count == 0, !isAsking, !situation.isTimed, situation.owner != .evicted {
             freshness?.expire(now: now)
         }
-        // The node that replaces an evicted owner is an observer too, and may be starting.
+        // After an eviction, silence causes no new doubt, because the silent observer may be the owner's replacement.
         lacksNewObserver =
             needsNewObserver && lapses.count * 2 < count && (situation.owner != .evicted || lacksNewObserver)
         if freshness == .interrupted, !isDoubtful, lapses.isEmpty || lapses.count * 2 < count {
@@ -306,14 +306,14 @@ extension HolderTerm {
     var isTakenOver: Bool { freshness == nil }
     var isAsking: Bool { if case .asking = state { true } else { false } }
 
-    /// Whether the copies can only become held mail.
+    /// Whether a take-over would now make the copies held mail.
     var isDoubtful: Bool {
         freshness == .behind || freshness == .interrupted && !record.hasObserver
             || needsNewObserver && lacksNewObserver
     }
 
-    /// † An owner that starts again and reaches an observer delivers at once. One that has joined since the owner's stop has no
-    /// vote, so the verdict does not wait for its report.
+    /// † An owner that starts again and reaches an observer delivers at once. An observer that has joined since the owner's stop
+    /// has no vote, so the verdict does not wait for its report.
     private var needsNewObserver: Bool {
         freshness?.isOwnerStopped == true && !isTimed && !record.hasObserver
     }

@@ -172,7 +172,7 @@ extension CopyingStore {
         }
     }
 
-    /// An owner that cannot deliver says so once and then makes no calls, so that its holders take over.
+    /// An owner that cannot deliver reports that to its holders. With a take-over by time it then makes no calls, so that they take over.
     private func fallSilent(_ index: Int) async {
         guard link(index, { $0.hasCopies && $0.term.isRunning }) else { return }
         guard !link(index, \.knowsOfStop) else { return await repeatStop(index) }
