@@ -21,6 +21,9 @@ struct ForceLeaveCommand: ReportingCommand {
             If the member may have worked without contact to the others, the copies of its mail become held mail. \
             A machine that is switched off looks the same as one that is cut off. The command then offers to \
             release the mail. --yes alone does not release it.
+
+            A member whose address refuses connections counts as stopped. If it has run at another address, \
+            or behind a firewall that resets connections, some of its mail may arrive twice.
             """)
 
     @OptionGroup var node: NodeOptions
@@ -64,11 +67,18 @@ struct ForceLeaveCommand: ReportingCommand {
                     "the replacement lines for \(row.name) stay valid; to end them: "
                         + "`chappe join-cmd --name \(row.name) --revoke`"))
         }
-        var doubtful = warnOfDoubtfulCopies(of: row, client, screen)
+        let copies = doubtfulCopies(of: row, client)
+        for name in (copies?.unanswered ?? [:]).keys.sorted() {
+            screen.warn(
+                Table.harmless(
+                    "\(name) does not answer, and its copies of this mail may become held mail: "
+                        + "check `chappe status` there when it is back"))
+        }
+        var doubtful = warn(of: copies, row, screen)
         if !yes {
             try screen.requireConfirmation(to: "evict \(row.name)")
             // Copies can become doubtful while the question waits.
-            if doubtful.isEmpty { doubtful = warnOfDoubtfulCopies(of: row, client, screen) }
+            if doubtful.isEmpty { doubtful = warn(of: doubtfulCopies(of: row, client), row, screen) }
         }
         let holders = try offerRelease(of: row, at: doubtful, client, screen)
         let answer = try keyHolder.order(
@@ -82,12 +92,14 @@ struct ForceLeaveCommand: ReportingCommand {
         return OrderPage.outcome(of: answer)
     }
 
-    /// Returns the names of their holders. A node of version 0.3.0 cannot tell.
-    private func warnOfDoubtfulCopies(of row: MemberRow, _ client: AdminClient, _ screen: Screen) -> [String]
-    {
-        guard let holders = try? client.get(Routes.doubtfulCopies, query: [("node", row.name)]).holders,
-            !holders.isEmpty
-        else { return [] }
+    /// A node of version 0.3.0 cannot tell.
+    private func doubtfulCopies(of row: MemberRow, _ client: AdminClient) -> DoubtfulCopies? {
+        try? client.get(Routes.doubtfulCopies, query: [("node", row.name)])
+    }
+
+    /// Returns the names of the holders.
+    private func warn(of copies: DoubtfulCopies?, _ row: MemberRow, _ screen: Screen) -> [String] {
+        guard let holders = copies?.holders, !holders.isEmpty else { return [] }
         screen.warn(
             Table.harmless(
                 "the copies of \(Wording.count(holders.values.reduce(0, +), "message")) may be out of date: if "
