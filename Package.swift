@@ -489,7 +489,7 @@ let services: [Target] = [
         on: [
             "ClusterInterface", "MailValues", "Telemetry", "AdminProtocol", "TransportSecurity", "Pacing",
             "QueueEngine",
-            "Delivery", "Threads", "SmallFiles", "HTTPClient", "ClusterSharing", "EtcdService",
+            "Delivery", "Threads", "HostSystem", "HTTPClient", "ClusterSharing", "EtcdService",
             "SourceAddresses",
             "Timers", "Services",
         ]),

@@ -103,6 +103,25 @@ def test_the_mail_of_an_owner_that_ran_again_without_its_holder_is_held(world, h
     assert [len(world.mailboxes.arrivals(each)) for each in sent] == [1] * len(sent)
 
 
+@pytest.mark.parametrize("reboots", [False, True])
+def test_a_holders_clock_cannot_hide_that_the_owner_had_time_to_run_again(world, reboots):
+    owner, holder = world.cluster(2)
+    sent = queue_copied(world, owner, [holder])
+    owner.kill()
+    wait_for(lambda: holder.sees()[owner.name] == "dead", "the death")
+    holder.kill()
+    killed_at = time.monotonic()
+    owner.start(ready=False)
+    expect_once(world, sent, [owner])
+    owner.wipe()
+    holder.set_clock(seconds=killed_at - time.monotonic())
+    if reboots:
+        holder.environment["CHAPPE_BOOT_ID"] = "another"
+    holder.start(ready=False)
+    assert f"{len(sent)} messages may be out of date" in force_leave(owner, holder)
+    wait_for(lambda: held(holder) == len(sent), "the held mail")
+
+
 @pytest.mark.parametrize("fault", ["process", "store"])
 def test_the_copies_stay_trusted_while_their_owner_is_seen_not_to_work(world, fault):
     owner, holder = world.cluster(2)
@@ -110,6 +129,7 @@ def test_the_copies_stay_trusted_while_their_owner_is_seen_not_to_work(world, fa
     owner.kill() if fault == "process" else break_store(owner, holder)
     time.sleep(IDLE_TIME / 2)
     holder.kill()
+    holder.set_clock(seconds=2 * IDLE_TIME)
     holder.start()
     time.sleep(IDLE_TIME + 5)
     assert fault == "process" or not status_shows(owner, "no second copy")

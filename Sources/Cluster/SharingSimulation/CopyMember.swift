@@ -51,6 +51,7 @@ final class CopyMember: CopyHost {
             store: disk, cluster: cluster, coding: StoredEnvelopeCoding(), events: Silence(), uptime: clock,
             clock: clock)
         context.restore = restore
+        context.origin = UptimeOrigin(boot: "simulated", at: Timestamp(milliseconds: 0))
         let service = CopyService(context, life: life)
         try service.load()
         made.withLock { $0 = service }

@@ -3,8 +3,8 @@ package import MailValues
 
 /// The system clock, for delivery.
 package final class SystemDeliveryClock: DeliveryClock {
-    /// What the machine's clock showed when the even one stood at zero.
-    private let zero: Timestamp
+    /// When the machine started, by its clock at the start of this process.
+    package let zero: Timestamp
 
     package init() { zero = WallClock.now() - Self.uptime }
 

@@ -1,12 +1,11 @@
 import AdminProtocol
 import Delivery
 import EtcdService
-import Glibc
+import HostSystem
 import MailValues
 import Pacing
 import QueueEngine
 import Services
-import SmallFiles
 import Synchronization
 import Telemetry
 import Threads
@@ -170,7 +169,7 @@ final class GrantKeeper: Sendable {
             last = answer
         }
         if let last { note(failures: last == .failed ? client.failures : nil) }
-        if let new = machine.lease, new != lease, let bootID { store(lease: "\(bootID) \(new)") }
+        if let new = machine.lease, new != lease, let boot = MachineBoot.id { store(lease: "\(boot) \(new)") }
         ownLease.withLock { [new = machine.lease] in $0 = new }
         return isWritten && last != .failed
     }
@@ -215,15 +214,7 @@ final class GrantKeeper: Sendable {
         let words = (try? seams.context.store.note(Self.leaseKey)).map {
             String(decoding: $0, as: UTF8.self).split(separator: " ")
         }
-        guard let words, words.count == 2, String(words[0]) == bootID else { return nil }
+        guard let words, words.count == 2, String(words[0]) == MachineBoot.id else { return nil }
         return Int64(words[1])
-    }
-
-    /// The systemd unit hides the file, and sets the variable instead.
-    private var bootID: String? {
-        getenv("CHAPPE_BOOT_ID").map { String(cString: $0) }
-            ?? (try? SmallFile("/proc/sys/kernel/random/boot_id").read(limitOctets: 64)).map {
-                String(decoding: $0.prefix { $0 > 0x20 }, as: UTF8.self)
-            }
     }
 }

@@ -56,6 +56,7 @@ package struct CopyContext: Sendable {
     /// It must go on while the process is frozen, and never jump.
     let uptime: @Sendable () -> Timestamp
     let clock: @Sendable () -> Timestamp
+    package var origin = UptimeOrigin()
     package var zone: String?
     /// Whether this node's mail is copied. It holds the copies of others in any case.
     package var isOn = true

@@ -38,6 +38,7 @@ struct CopyTests {
                 events: EventCollector(),
                 uptime: clock, clock: clock)
             (context.zone, context.restore) = (zone, restore)
+            context.origin = UptimeOrigin(boot: "test", at: Timestamp(milliseconds: 0))
             let agreement = try Agreement(
                 store: disk, cluster: cluster[index], .init(uptime: clock, clock: clock))
             verdicts = try TermVerdicts(agreement, store: disk)

@@ -167,6 +167,7 @@ extension CopyContext {
             store: store, cluster: cluster, coding: StoredEnvelopeCoding(), events: events,
             uptime: { clock.now },
             clock: WallClock.now)
+        origin = UptimeOrigin(boot: MachineBoot.id, at: clock.zero)
         (zone, isOn) = (configuration.cluster.zone, store.mayCopy)
         restore = UInt64(clamping: store.heldSince?.since.milliseconds ?? 0)
         named = { Explanation.naming(cluster.ownMember.name, in: $0) }

@@ -121,8 +121,9 @@ struct PairRecord: CopyFrame {
     /// The owner's `CopyContext.restore` when the term began.
     var ownerRestore: UInt64 = 0
     var evidence = Evidence.unknown
-    /// Until when `Evidence.ownerStopped` counts, in milliseconds of this node's time.
+    /// Until when `Evidence.ownerStopped` counts, in milliseconds of the uptime that has this origin.
     var ownerIdleUntil: UInt64 = 0
+    var origin = UptimeOrigin()
     /// From the owner's last requests; see `CopyRequest`.
     var currentAt: UInt64 = 0
     var hasObserver = false
@@ -152,6 +153,15 @@ struct PairRecord: CopyFrame {
         coder.field(14, &terms.patience)
         coder.field(15, &terms.usesEtcd)
         coder.field(16, &ownerIdleUntil)
+        coder.field(17, &origin.boot)
+        coder.field(18, &origin.milliseconds)
+    }
+
+    /// The record for another process. † The machine's clock may have been set meanwhile, and may hide a long downtime.
+    func moved(to new: UptimeOrigin) -> PairRecord {
+        var record = self
+        (record.ownerIdleUntil, record.origin) = (new.converted(ownerIdleUntil, from: origin) ?? 0, new)
+        return record
     }
 
     func change(for owner: NodeID) -> QueueChange {

@@ -55,7 +55,8 @@ extension CopyHolder {
         try await endTerm(of: owner)
         guard !state.withLock({ $0.isLeaving }) else { throw CallFailure("it is leaving the cluster") }
         let record = PairRecord(
-            term: request.term, terms: request.terms, restore: context.restore, holder: identity.node
+            term: request.term, terms: request.terms, restore: context.restore, holder: identity.node,
+            origin: context.origin
         )
         .renewed(by: request, parkedFor: .zero)
         try await commit([record.change(for: owner)], for: owner)

@@ -70,7 +70,9 @@ final class CopyHolder: Sendable {
 
     private func load(_ owner: NodeID, parkedFor: Duration = .zero) throws(StoreError) {
         let record = try context.store.record(PairRecord.self, RecordKind.pair.key(owner.octets))
-        var term = record.map { HolderTerm($0, parkedFor: parkedFor, now: context.uptime()) }
+        var term = record.map {
+            HolderTerm($0.moved(to: context.origin), parkedFor: parkedFor, now: context.uptime())
+        }
         let (copies, voids) = (HeldCopies(try places(.copy, of: owner)), try places(.voidCopy, of: owner))
         state.withLock {
             if let old = $0.pairs[owner]?.term { term?.keepDeadline(of: old) }

@@ -28,7 +28,7 @@ enum Freshness: Sendable, Equatable {
         case .unknown: self = .interrupted
         case .ownerStopped:
             let until = Timestamp(milliseconds: Int64(clamping: record.ownerIdleUntil))
-            // A later time means that the clock was set back.
+            // A later time means that the uptime went back, as in a new time namespace.
             let isPossible = until <= now + Self.idleTime
             self = .ownerStopped(currentUntil: .longAgo, idleUntil: isPossible ? until : .longAgo)
         case .behind: self = .behind

@@ -82,6 +82,10 @@ struct CopyFrameTests {
                 hasObserver: true, parkedFor: .milliseconds(10), missed: MissedChanges(altered: [id])),
             is: [0x30, 6, 0x38, 2, 0x40, 8, 0x48, 1, 0x50, 10, 0x62, 16], id.octets)
         expect(PairRecord(term: 0, terms: TakeOverTerms(), restore: 0, ownerIdleUntil: 9), is: [0x80, 1, 9])
+        let origin = UptimeOrigin(boot: "b", at: Timestamp(milliseconds: 9))
+        expect(
+            PairRecord(term: 0, terms: TakeOverTerms(), restore: 0, origin: origin),
+            is: [0x8A, 1, 1, 0x62, 0x90, 1, 9])
         expect(
             Lapse(holder: node, term: 2, at: 3, missed: MissedChanges(finished: [id]), isPartial: true),
             is: [0x0A, 32], node.octets, [0x10, 2, 0x18, 3, 0x22, 16], id.octets, [0x30, 1])

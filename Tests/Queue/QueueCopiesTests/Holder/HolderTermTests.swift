@@ -148,6 +148,18 @@ struct HolderTermTests {
         #expect(writes == 12)
     }
 
+    @Test(
+        "a stored deadline follows the machine's uptime, and ends with a reboot",
+        arguments: [("a", "a", true), ("a", "b", false), (nil, "a", false), (nil, nil, false)]
+            as [(String?, String?, Bool)], [-3000, 0, 3000] as [Int64])
+    func deadlineAfterStart(boots: (old: String?, new: String?, isKept: Bool), step: Int64) {
+        var record = PairRecord.blank
+        record.origin = UptimeOrigin(boot: boots.old, at: Timestamp(milliseconds: 5000))
+        record.ownerIdleUntil = 40_000
+        let moved = record.moved(to: UptimeOrigin(boot: boots.new, at: Timestamp(milliseconds: 5000 + step)))
+        #expect(moved.ownerIdleUntil == (boots.isKept ? UInt64(40_000 + step) : 0))
+    }
+
     @Test("a question before the first tick finds that the holder was down for too long")
     func questionAfterStart() {
         var holder = Holder(isTimed: false, hasObserver: false)
