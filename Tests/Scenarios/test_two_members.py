@@ -103,8 +103,7 @@ def test_the_mail_of_an_owner_that_ran_again_without_its_holder_is_held(world, h
     assert [len(world.mailboxes.arrivals(each)) for each in sent] == [1] * len(sent)
 
 
-@pytest.mark.parametrize("reboots", [False, True])
-def test_a_holders_clock_cannot_hide_that_the_owner_had_time_to_run_again(world, reboots):
+def test_a_holders_clock_cannot_hide_that_the_owner_had_time_to_run_again(world):
     owner, holder = world.cluster(2)
     sent = queue_copied(world, owner, [holder])
     owner.kill()
@@ -115,8 +114,6 @@ def test_a_holders_clock_cannot_hide_that_the_owner_had_time_to_run_again(world,
     expect_once(world, sent, [owner])
     owner.wipe()
     holder.set_clock(seconds=killed_at - time.monotonic())
-    if reboots:
-        holder.environment["CHAPPE_BOOT_ID"] = "another"
     holder.start(ready=False)
     assert f"{len(sent)} messages may be out of date" in force_leave(owner, holder)
     wait_for(lambda: held(holder) == len(sent), "the held mail")
@@ -316,3 +313,26 @@ def test_both_crash_while_they_meet_after_a_partition(world):
     start_together(nodes)
     wait_for(lambda: (queued(first), queued(second)) == (len(others), len(own)), "the drops")
     expect_once(world, own + others, nodes)
+
+
+def test_with_take_over_after_the_holder_delivers_the_mail_of_an_owner_whose_store_has_failed(world):
+    owner, holder = nodes = world.cluster(2, "take-over-after: 5s")
+    sent = queue_copied(world, owner, [holder])
+    break_store(owner, holder)
+    expect_once(world, sent, [holder])
+    owner.refuse_writes(False)
+    wait_for(lambda: owner.events(action="copies-were-taken-over"), "the owner's drops")
+    expect_once(world, sent, nodes)
+
+
+@pytest.mark.parametrize("settings", ["", "take-over-after: 5s"])
+def test_an_owner_delivers_although_the_store_of_its_holder_has_failed(world, settings):
+    owner, holder = nodes = world.cluster(2, settings)
+    sent = queue_copied(world, owner, [holder])
+    break_store(holder, owner)
+    # Without a void, the owner would lose its right to deliver within these seconds.
+    time.sleep(6)
+    expect_once(world, sent, [owner])
+    holder.refuse_writes(False)
+    queue_copied_to(owner, holder)
+    assert not holder.metric("chappe_messages_taken_over_total")

@@ -22,6 +22,7 @@ extension Agreement {
     func decide(
         needsEtcd: Bool = false, _ change: @escaping @Sendable (inout RegisterTable) -> Void
     ) async throws(Undecided) -> RegisterTable {
+        var failure = Undecided.contended
         for attempt in 0..<Self.attemptsMost where !Task.isCancelled {
             let tally = try await look()
             guard tally.newest != nil else { throw .notReady }
@@ -38,11 +39,13 @@ extension Agreement {
                     try await propose(change, &proposal)
                     return await announce(proposal)
                 }
-            } catch let reason as Undecided where reason != .contended { throw reason } catch {
+            } catch {
+                failure = error as? Undecided ?? .contended
+                guard failure == .contended || failure == .unstored else { throw failure }
                 await seams.backOff(Self.backOffFirst * (1 << attempt))
             }
         }
-        throw .contended
+        throw Task.isCancelled ? .contended : failure
     }
 
     func open(after tally: Tally, needsEtcd: Bool = false) async throws(Undecided) -> Proposal {
@@ -77,9 +80,12 @@ extension Agreement {
         let ballot = Ballot(round: (rounds.max() ?? 0) + 1, owner: record.voter)
         let promises = await ask(.promise(ballot), after: tally)
         // † Its own stored promise keeps this node from using the ballot again after a crash.
-        guard promises.answers[record.voter.node] != nil, promises.highestPromise == ballot,
-            promises.newest.map({ promises.has(.majority, of: $0) }) ?? promises.silent.isEmpty
-        else { throw .contended }
+        guard promises.answers[record.voter.node] != nil, promises.highestPromise == ballot else {
+            throw .contended
+        }
+        guard promises.newest.map({ promises.has(.majority, of: $0) }) ?? promises.silent.isEmpty else {
+            throw promises.shortage == .alone ? .unstored : .contended
+        }
         var table = promises.newest ?? RegisterTable(stamp: Stamp(ballot: ballot), voters: promises.voters)
         (table.stamp, table.isInEtcd) = (Stamp(ballot: ballot), false)
         try await store(table, on: .majority, after: promises)

@@ -153,7 +153,8 @@ extension ObjectLog {
     /// It has advice only if the operator may have to act.
     static func obstacle(_ error: any Error) -> AdminProblem {
         switch error as? Undecided {
-        case .alone, .tooFew: AdminProblem(.unavailable, "\(error)", advice: (error as? Undecided)?.advice)
+        case .alone, .unstored, .tooFew:
+            AdminProblem(.unavailable, "\(error)", advice: (error as? Undecided)?.advice)
         case .notReady, .contended, nil: error as? AdminProblem ?? AdminProblem(.unavailable, "\(error)")
         }
     }

@@ -52,6 +52,21 @@ struct LoneVoidTests {
         #expect(try await pair.holderHas(6, asker: 1))
     }
 
+    @Test("a member whose store has failed counts as silent", arguments: [0, 1])
+    func failedStore(asker: Int) async throws {
+        let pair = try await Pair()
+        pair.all.stores[1 - asker].fail(Agreement.attemptsMost, with: .sick(detail: "test"))
+        await #expect(throws: Undecided.alone) { try await pair.holderHas(5, asker: asker) }
+        #expect(try await pair.holderHas(5, asker: 1) == (asker == 1))
+    }
+
+    @Test("a store that works again before the last attempt takes part in the vote")
+    func briefFailure() async throws {
+        let pair = try await Pair()
+        pair.all.stores[0].fail(Agreement.attemptsMost - 1, with: .sick(detail: "test"))
+        #expect(try await pair.holderHas(5, asker: 1))
+    }
+
     @Test("beside a member without a vote, the owner may void alone, and the holder must wait")
     func newcomer() async throws {
         let pair = try await Pair(hasNewcomer: true)

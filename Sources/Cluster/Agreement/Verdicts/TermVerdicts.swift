@@ -52,7 +52,7 @@ package final class TermVerdicts: Service {
             let mayVoid = !wish.isTakenOver && !usesEtcd
             var table = agreement.latest
             switch error {
-            case .alone: if mayVoid { table = try await voidAlone(wish, parties) { _ in true } }
+            case .alone, .unstored: if mayVoid { table = try await voidAlone(wish, parties) { _ in true } }
             case .tooFew:
                 // † The owner may void alone as long as each take-over needs its vote, even if other members have joined.
                 guard mayVoid, !agreement.isOlder(other), let voter = agreement.ownRecord?.voter
