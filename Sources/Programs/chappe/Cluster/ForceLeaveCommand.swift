@@ -68,7 +68,7 @@ struct ForceLeaveCommand: ReportingCommand {
                         + "`chappe join-cmd --name \(row.name) --revoke`"))
         }
         let copies = doubtfulCopies(of: row, client)
-        for name in (copies?.unanswered ?? [:]).keys.sorted() {
+        for name in (copies?.unanswered ?? [:]).keys.sorted() where Self.mayHaveMail(row) {
             screen.warn(
                 Table.harmless(
                     "\(name) does not answer, and its copies of this mail may become held mail: "
@@ -127,13 +127,15 @@ struct ForceLeaveCommand: ReportingCommand {
             + "`chappe queue release --held-by take-over` sends all of it"
     }
 
+    private static func mayHaveMail(_ row: MemberRow) -> Bool { row.state != .left && row.isWitness != true }
+
     static func warnings(_ row: MemberRow) -> [String] {
         var lines: [String] = []
         if row.isUp, row.state != .joining {
             lines.append(
                 "\(row.name) is up (\(row.letters)): `chappe leave --node \(row.name)` keeps its mail")
         }
-        if row.state == .left || row.isWitness == true { return lines }
+        guard mayHaveMail(row) else { return lines }
         if let load = row.load {
             let when = load.ageSeconds.map { "\(Wording.span(seconds: $0)) ago" } ?? "at its last report"
             lines.append(
