@@ -315,19 +315,18 @@ def test_both_crash_while_they_meet_after_a_partition(world):
     expect_once(world, own + others, nodes)
 
 
-def test_with_take_over_after_the_holder_delivers_the_mail_of_an_owner_whose_store_has_failed(world):
-    owner, holder = nodes = world.cluster(2, "take-over-after: 5s")
+def test_the_holder_takes_over_from_an_owner_with_a_failed_store_only_after_its_eviction(world):
+    owner, holder = world.cluster(2, "take-over-after: 5s")
     sent = queue_copied(world, owner, [holder])
     break_store(owner, holder)
+    wait_for(lambda: "--even-if-alive" in advice(holder, f"cannot take over {len(sent)} messages"), "the advice")
+    assert not holder.metric("chappe_messages_taken_over_total")
+    assert "out of date" not in force_leave(owner, holder)
     expect_once(world, sent, [holder])
-    owner.refuse_writes(False)
-    wait_for(lambda: owner.events(action="copies-were-taken-over"), "the owner's drops")
-    expect_once(world, sent, nodes)
 
 
-@pytest.mark.parametrize("settings", ["", "take-over-after: 5s"])
-def test_an_owner_delivers_although_the_store_of_its_holder_has_failed(world, settings):
-    owner, holder = nodes = world.cluster(2, settings)
+def test_an_owner_delivers_although_the_store_of_its_holder_has_failed(world):
+    owner, holder = world.cluster(2, "take-over-after: 5s")
     sent = queue_copied(world, owner, [holder])
     break_store(holder, owner)
     # Without a void, the owner would lose its right to deliver within these seconds.
@@ -336,3 +335,13 @@ def test_an_owner_delivers_although_the_store_of_its_holder_has_failed(world, se
     holder.refuse_writes(False)
     queue_copied_to(owner, holder)
     assert not holder.metric("chappe_messages_taken_over_total")
+
+
+def test_the_eviction_of_a_witness_warns_of_no_copies(world):
+    first, second = world.cluster(2)
+    witness = world.witness(first)
+    for node in first, witness:
+        node.kill()
+    wait_for(lambda: second.sees()[first.name] == "dead", "the death")
+    assert "held mail" not in force_leave(witness, second)
+    assert second.sees().get(witness.name) not in ("alive", "dead")

@@ -41,7 +41,7 @@ extension Agreement {
                 }
             } catch {
                 failure = error as? Undecided ?? .contended
-                guard failure == .contended || failure == .unstored else { throw failure }
+                guard failure.isWorthRetrying else { throw failure }
                 await seams.backOff(Self.backOffFirst * (1 << attempt))
             }
         }
@@ -84,7 +84,7 @@ extension Agreement {
             throw .contended
         }
         guard promises.newest.map({ promises.has(.majority, of: $0) }) ?? promises.silent.isEmpty else {
-            throw promises.shortage == .alone ? .unstored : .contended
+            throw promises.newest?.needs(record.voter) == true ? .unstored : .contended
         }
         var table = promises.newest ?? RegisterTable(stamp: Stamp(ballot: ballot), voters: promises.voters)
         (table.stamp, table.isInEtcd) = (Stamp(ballot: ballot), false)

@@ -77,7 +77,7 @@ extension Agreement {
         for attempt in 0..<Self.attemptsMost where !Task.isCancelled {
             do { return try await settle() } catch {
                 let areVotersDue = !includesAllMembers || latest?.formerVoters.isEmpty == false
-                guard error as? Undecided == .contended else { break }
+                guard (error as? Undecided)?.isWorthRetrying == true else { break }
                 if mayYield, case let rank = rank, rank > 0 {
                     // Under load a ballot takes longer than the back-off, so the members would outbid each other.
                     state.withLock { $0.yieldsUntilStep = $0.unsettledSteps + 1 + Self.patienceSteps * rank }

@@ -11,7 +11,7 @@ package struct Register: Sendable, Equatable {
 package enum Undecided: Error, Sendable, Equatable, CustomStringConvertible {
     /// Two members vote, the other one is silent, and no etcd breaks the tie.
     case alone
-    /// The same, but the other one answers, and only fails to store its vote.
+    /// Two members vote, and the other one answers, but fails to store its vote.
     case unstored
     /// With the names of the members that did not answer.
     case tooFew(silent: [String])
@@ -19,6 +19,8 @@ package enum Undecided: Error, Sendable, Equatable, CustomStringConvertible {
     case notReady
     /// Each attempt was interrupted.
     case contended
+
+    var isWorthRetrying: Bool { self == .contended || self == .unstored }
 
     package var description: String {
         switch self {

@@ -29,7 +29,8 @@ extension CopyService {
             .ok, "\(uncopied.counted("queued message has", "queued messages have")) no second copy",
             advice: absentHolder.map(Self.advice(forAbsent:))
                 ?? "copies are made when a member can take them; see `chappe copies`")
-        return [refusals, waitingMessages, unclaimedMessages, waitingCopies, takeOvers].flatMap { $0 }
+        return [refusals, waitingMessages, unclaimedMessages, waitingCopies, copiesOfSickOwners, takeOvers]
+            .flatMap { $0 }
             + (uncopied == 0 ? [] : [note])
     }
 
@@ -83,10 +84,11 @@ extension CopyService {
             }
             let advice =
                 aloneAt.map {
-                    "start that member, or repair the link; otherwise this node delivers the mail within "
+                    "start that member, or repair its store or the link; otherwise this node delivers the mail within "
                         + Int(max(0, $0.milliseconds - now.milliseconds) / 60_000 + 1).counted("minute")
                 }
-                ?? "start that member or most of the others, or repair the link; if several are lost for good, see runbooks/copies.md"
+                ?? "start that member or most of the others, or repair their stores or the link; "
+                + "if several are lost for good, see runbooks/copies.md"
             return NodeStatus.Problem(.degraded, what, advice: advice).alerting(
                 .waitingMail, about: [context.name(of: holder)])
         }
@@ -133,6 +135,21 @@ extension CopyService {
             }
             return NodeStatus.Problem(
                 .degraded, "\(copies), and cannot deliver \(them) until most members agree", advice: advice
+            ).alerting(.waitingMail, about: [name])
+        }
+    }
+
+    /// A running owner lets its time pass only if it cannot use its store. In a cluster of two, it then blocks the vote.
+    private var copiesOfSickOwners: [NodeStatus.Problem] {
+        holder.holdings.filter {
+            $0.waitsForMembers && $0.count > $0.stale && context.member($0.owner)?.isAlive == true
+        }.map {
+            let name = context.name(of: $0.owner)
+            return NodeStatus.Problem(
+                .degraded,
+                "this node cannot take over \($0.count.counted("message")) of \(name) until most members agree",
+                advice: "repair the store of \(name); only if its disk is lost for good: "
+                    + "`chappe force-leave \(name) --even-if-alive --reason …`"
             ).alerting(.waitingMail, about: [name])
         }
     }

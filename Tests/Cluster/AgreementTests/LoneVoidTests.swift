@@ -52,11 +52,13 @@ struct LoneVoidTests {
         #expect(try await pair.holderHas(6, asker: 1))
     }
 
-    @Test("a member whose store has failed counts as silent", arguments: [0, 1])
-    func failedStore(asker: Int) async throws {
-        let pair = try await Pair()
+    @Test(
+        "an owner may void beside a failed store, but a holder must wait", arguments: [0, 1], [false, true])
+    func failedStore(asker: Int, hasNewcomer: Bool) async throws {
+        let pair = try await Pair(hasNewcomer: hasNewcomer)
         pair.all.stores[1 - asker].fail(Agreement.attemptsMost, with: .sick(detail: "test"))
-        await #expect(throws: Undecided.alone) { try await pair.holderHas(5, asker: asker) }
+        let expected: Undecided = asker == 0 ? .alone : .unstored
+        await #expect(throws: expected) { try await pair.holderHas(5, asker: asker) }
         #expect(try await pair.holderHas(5, asker: 1) == (asker == 1))
     }
 
