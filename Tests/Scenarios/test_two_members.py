@@ -325,8 +325,9 @@ def test_the_holder_takes_over_from_an_owner_with_a_failed_store_only_after_its_
     expect_once(world, sent, [holder])
 
 
-def test_an_owner_delivers_although_the_store_of_its_holder_has_failed(world):
-    owner, holder = world.cluster(2, "take-over-after: 5s")
+@pytest.mark.parametrize("settings", ["", "take-over-after: 5s"])
+def test_an_owner_delivers_although_the_store_of_its_holder_has_failed(world, settings):
+    owner, holder = world.cluster(2, settings)
     sent = queue_copied(world, owner, [holder])
     break_store(holder, owner)
     # Without a void, the owner would lose its right to deliver within these seconds.

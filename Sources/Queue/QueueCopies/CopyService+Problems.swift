@@ -139,7 +139,7 @@ extension CopyService {
         }
     }
 
-    /// A running owner lets its time pass only if it cannot use its store. In a cluster of two, it then blocks the vote.
+    /// A running owner stops calling its holder only if its store has failed. In a cluster of two, no vote can succeed then.
     private var copiesOfSickOwners: [NodeStatus.Problem] {
         holder.holdings.filter {
             $0.waitsForMembers && $0.count > $0.stale && context.member($0.owner)?.isAlive == true

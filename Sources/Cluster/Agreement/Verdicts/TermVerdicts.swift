@@ -54,7 +54,7 @@ package final class TermVerdicts: Service {
             switch error {
             case .alone: if mayVoid { table = try await voidAlone(wish, parties) { _ in true } }
             case .tooFew, .unstored:
-                // † A holder must wait. An owner with a failed store would not learn of the take-over.
+                // † A holder must wait, because an owner with a failed store would not learn of a take-over.
                 // † The owner may void alone as long as each take-over needs its vote, even if other members have joined.
                 guard mayVoid, !agreement.isOlder(other), let voter = agreement.ownRecord?.voter
                 else { throw error }

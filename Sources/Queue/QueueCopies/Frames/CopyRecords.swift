@@ -121,8 +121,9 @@ struct PairRecord: CopyFrame {
     /// The owner's `CopyContext.restore` when the term began.
     var ownerRestore: UInt64 = 0
     var evidence = Evidence.unknown
-    /// Until when `Evidence.ownerStopped` counts, in milliseconds of the uptime that has this origin.
+    /// Until when `Evidence.ownerStopped` counts, in milliseconds of `CopyContext.uptime`.
     var ownerIdleUntil: UInt64 = 0
+    /// The origin of that uptime, in the process that stored the record.
     var origin = UptimeOrigin()
     /// From the owner's last requests; see `CopyRequest`.
     var currentAt: UInt64 = 0
@@ -157,7 +158,7 @@ struct PairRecord: CopyFrame {
         coder.field(18, &origin.milliseconds)
     }
 
-    /// The record for another process. † The machine's clock may have been set meanwhile, and may hide a long downtime.
+    /// Converts the deadline to this process's uptime. † The clock may have been set back, which would hide a long downtime.
     func moved(to new: UptimeOrigin) -> PairRecord {
         var record = self
         (record.ownerIdleUntil, record.origin) = (new.converted(ownerIdleUntil, from: origin) ?? 0, new)
