@@ -74,6 +74,19 @@ struct HiddenLinkTests {
         #expect(many.all.count == FileLimits.picturesMost && many.hasLeftOut)
     }
 
+    @Test("a TIFF file is reported as not searched, also inside another file")
+    func tiff() throws {
+        let picture = "Content-Type: image/tiff\nContent-Transfer-Encoding: base64\n\nSUkqAAgAAAAAAAAA\n"
+        let attached = MessageView(MessageOctets(Array(picture.utf8)))
+        for message in [attached, view(type: "a/b; name=fax.eml", Array(picture.utf8))] {
+            var checks = try inspect(message)
+            if PartChoice(message, readsCodes: true).hasLeftOut { checks.reportPicturesLeftOut() }
+            #expect(checks.result.skipped.map(\.action) == [.accept])
+            #expect(checks.result.skipped.first?.reason.contains("not searched for QR codes") == true)
+        }
+        #expect(!PartChoice(attached, readsCodes: false).hasLeftOut)
+    }
+
     @Test("a picture with too many pixels is not decoded, and is reported")
     func pixels() throws {
         let reader = CodeReader(try CodeReader.Libraries(), shares: 4)

@@ -7,7 +7,7 @@ package struct PartChoice: Sendable {
     /// Those that are read only for QR codes: pictures, and HTML with pictures inside.
     package private(set) var pictures: Set<Int> = []
     let readsCodes: Bool
-    /// Some pictures exceed the limits.
+    /// Some pictures exceed the limits, or are TIFF files, which are not decoded.
     package private(set) var hasLeftOut = false
 
     package var all: Set<Int> { containers.union(pictures) }
@@ -38,7 +38,7 @@ package struct PartChoice: Sendable {
         let chosen = CodeReader.likeliestFirst(
             candidates.filter { view.parts[$0].sizeOctets <= FileLimits.pictureOctetsLargest }
         ) { view.parts[$0].pixels ?? (view.parts[$0].sizeOctets, 0) }.prefix(FileLimits.picturesMost)
-        hasLeftOut = chosen.count < candidates.count
+        hasLeftOut = chosen.count < candidates.count || view.parts.contains { $0.format == .tiff }
         pictures = Set(chosen)
         for link in view.links where link.scheme == "data" && link.source == .image {
             pictures.insert(view.texts[link.textIndex].partIndex)

@@ -59,6 +59,7 @@ package struct Unpacker {
         if format == nil, name.hasSuffix(".com"), Self.isLinesOfText(content) { entries[index].type = "txt" }
         if Self.closedTypes.contains(entries[index].type) { entries[index].traits = [.archive, .damaged] }
         if entries[index].type == "one" { mark(index, .unexamined) }
+        if format == .tiff, codes != nil { mark(0, .picturesLeftOut) }
         guard isWhole, !content.isEmpty else { return }
         read(name, content, format, index)
         // The body of a message inside a file has no name.
