@@ -106,3 +106,12 @@ def test_one_of_two_members_with_a_witness_changes_customers_beside_a_failed_sto
     put(sick, "together")
     writer(nodes)
     assert {"alone", "together"} <= tenants(well)
+
+
+def test_a_leave_names_the_failed_store_that_stops_it(world):
+    first, sick = world.cluster(2)
+    load(first, ACME)
+    break_store(sick, first)
+    wait_for(lambda: first.sees()[sick.name] == "sick", "the report of the failure")
+    for words in [[], ["--node", first.name]]:
+        assert f"repair the store of {sick.name}" in first.run("leave", *words, "--reason", "scenario").stderr

@@ -143,7 +143,7 @@ extension EtcdService {
             if case .failure(let why) = answers[member.id] { "\(member.name) (\(why))" } else { nil }
         }
         guard !silent.isEmpty else { return "etcd is starting" }
-        return "a new etcd needs an answer from every member; start, upgrade or evict "
+        return "a new etcd needs an answer from every member; start, repair, upgrade or evict "
             + silent.joined(separator: ", ")
     }
 

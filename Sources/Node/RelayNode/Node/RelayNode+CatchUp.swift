@@ -94,9 +94,14 @@ extension RelayNode {
             if others.isEmpty || others.contains(where: { $0?.hasCustomers(of: own) == true }) { return nil }
             try? await Task.sleep(for: Self.lagTolerated)
         } while .now < end && !Task.isCancelled
+        let sick = (try? await members())?.members.filter { $0.state == .sick && !$0.isSelf } ?? []
+        let remedy =
+            sick.isEmpty
+            ? "run `chappe delegate` on a member that stays"
+            : "repair the store of \(sick.map(\.name).joined(separator: ", "))"
         return AdminProblem(
             .refused, "no other running member has this node's newest customers",
-            advice: "run `chappe delegate` on a member that stays, and try again")
+            advice: "\(remedy), and try again")
     }
 
     /// Finds out whether a member has more than this node, also one from which it cannot fetch.

@@ -124,6 +124,11 @@ extension RelayNode {
     }
 
     private static func noReceiver(among others: [MemberRow]) -> AdminProblem {
+        if let sick = others.first(where: { $0.state == .sick }) {
+            return AdminProblem(
+                .refused, "no other member is available to receive the queue",
+                advice: "repair the store of \(sick.name), and try again")
+        }
         let drained = others.filter { $0.state == .draining }.map(\.name).sorted()
         guard let first = drained.first else {
             return AdminProblem(
