@@ -22,17 +22,14 @@ extension Agreement {
     func decide(
         needsEtcd: Bool = false, _ change: @escaping @Sendable (inout RegisterTable) -> Void
     ) async throws(Undecided) -> RegisterTable {
+        let start = seams.uptime()
         var failure = Undecided.contended
         for attempt in 0..<Self.attemptsMost where !Task.isCancelled {
-            let tally = try await look()
+            let tally = try await lookAfterRivals(since: start) { result(of: change, in: $0) != nil }
             guard tally.newest != nil else { throw .notReady }
-            if let table = tally.decided, table.stamp == latest?.stamp,
-                table.changed(by: change, after: tally) == table
-            {
-                return table
-            }
+            if let table = result(of: change, in: tally) { return table }
             do {
-                return try await proposalTurn.with { [self] in
+                return try await proposing { [self] in
                     var proposal = try await open(after: tally, needsEtcd: needsEtcd)
                     // This may have interrupted a change of the voters. Until that ends, the former ones cannot be spared.
                     try await propose({ $0.formerVoters = [] }, &proposal)
@@ -46,6 +43,13 @@ extension Agreement {
             }
         }
         throw Task.isCancelled ? .contended : failure
+    }
+
+    /// The decided table, if the change would leave it as it is.
+    private func result(of change: (inout RegisterTable) -> Void, in tally: Tally) -> RegisterTable? {
+        tally.decided.flatMap {
+            $0.stamp == latest?.stamp && $0.changed(by: change, after: tally) == $0 ? $0 : nil
+        }
     }
 
     func open(after tally: Tally, needsEtcd: Bool = false) async throws(Undecided) -> Proposal {

@@ -21,20 +21,17 @@ extension Agreement {
 
     /// Members that have only just joined must have the table before this node goes.
     package func handOver() async {
-        state.withLock { ($0.unsettledSteps, $0.yieldsUntilStep) = (Self.patienceSteps, 0) }
-        await step(mayYield: false)
+        state.withLock { $0.unsettledSteps = Self.patienceSteps }
+        await step()
     }
 
     /// One round of `run`.
-    package func step() async { await step(mayYield: true) }
-
-    private func step(mayYield: Bool) async {
+    package func step() async {
         if await isUnchanged() { return }
         let members = membership?.members ?? []
-        let isSettled = await settleDespiteRivals(mayYield: mayYield)
+        let isSettled = await settleDespiteRivals()
         state.withLock {
             $0.unsettledSteps = isSettled ? 0 : $0.unsettledSteps + 1
-            if isSettled { $0.yieldsUntilStep = 0 }
             $0.settledMembers = members
         }
     }
@@ -73,32 +70,21 @@ extension Agreement {
     }
 
     /// A join causes other decisions too, which must not delay the new member's vote.
-    private func settleDespiteRivals(mayYield: Bool) async -> Bool {
+    private func settleDespiteRivals() async -> Bool {
+        let start = seams.uptime()
         for attempt in 0..<Self.attemptsMost where !Task.isCancelled {
-            do { return try await settle() } catch {
+            do { return try await settle(since: start) } catch {
                 let areVotersDue = !includesAllMembers || latest?.formerVoters.isEmpty == false
-                guard (error as? Undecided)?.isWorthRetrying == true else { break }
-                if mayYield, case let rank = rank, rank > 0 {
-                    // Under load a ballot takes longer than the back-off, so the members would outbid each other.
-                    state.withLock { $0.yieldsUntilStep = $0.unsettledSteps + 1 + Self.patienceSteps * rank }
-                    break
-                }
-                guard areVotersDue else { break }
+                guard (error as? Undecided)?.isWorthRetrying == true, areVotersDue else { break }
                 await seams.backOff(Self.backOffFirst * (1 << attempt))
             }
         }
         return false
     }
 
-    /// The number of living members that can vote and have a lower id.
-    private var rank: Int {
-        guard let membership else { return 0 }
-        return membership.members.count { $0.isAlive && $0.id < membership.own && !isOlder($0.id) }
-    }
-
     /// Returns whether nothing is left to do.
-    private func settle() async throws -> Bool {
-        let tally = try await look()
+    private func settle(since start: Timestamp) async throws -> Bool {
+        let tally = try await lookAfterRivals(since: start)
         let etcd = await etcdWithoutBallot(tally)
         let isAnyStarting = tally.silent.contains { $0.isAlive && !isOlder($0.id) }
         if etcd == nil, let table = tally.newest, table.stamp == state.withLock({ $0.decided?.stamp }),
@@ -108,11 +94,11 @@ extension Agreement {
         {
             return !isAnyStarting
         }
-        guard rank == 0 || state.withLock({ $0.unsettledSteps >= $0.yieldsUntilStep }),
+        guard
             tally.answers.keys.min() == tally.membership.own
                 || state.withLock({ $0.unsettledSteps }) >= Self.patienceSteps
         else { return false }
-        try await proposalTurn.with { [self] in
+        try await proposing { [self] in
             var proposal = try await etcd == nil ? open(after: tally) : vote(after: tally)
             try await changeVoters(&proposal)
             if let etcd { try await passBallot(to: etcd, &proposal) }

@@ -65,10 +65,10 @@ package final class Agreement: Service {
         var older: Set<NodeID> = []
         /// Steps in a row that have found work to do.
         var unsettledSteps = 0
-        /// After it has lost a ballot, this node leaves the work to others until `unsettledSteps` has reached this.
-        var yieldsUntilStep = 0
         /// The members at the last step that asked all of them.
         var settledMembers: [MemberIdentity] = []
+        /// Whether a task of this node has the `proposalTurn`.
+        var isProposing = false
         var watchers: [Wakeup] = []
         /// When each member last called this voter.
         var calledAt: [NodeID: Timestamp] = [:]
@@ -100,7 +100,11 @@ package final class Agreement: Service {
                 throw CallFailure("the request is malformed")
             }
             state.withLock { $0.calledAt[caller.id] = seams.uptime() }
-            do { return try await answer(request).octets } catch { throw CallFailure("\(error)") }
+            do {
+                var answer = try await answer(request)
+                answer.isProposing = state.withLock { $0.isProposing }
+                return answer.octets
+            } catch { throw CallFailure("\(error)") }
         }
     }
 

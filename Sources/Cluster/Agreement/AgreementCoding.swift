@@ -145,7 +145,7 @@ extension VoterAnswer: FieldCoded {
         self.init(
             disk: fields.counter(1), promised: Ballot(octets: fields.octets(2)),
             stamp: Stamp(octets: fields.octets(3)), table: RegisterTable(octets: fields.octets(4)),
-            ownRegisters: own)
+            ownRegisters: own, isProposing: fields[6] != 0)
         guard disk > 0, table != nil || fields.octets(4).isEmpty else { return nil }
     }
 
@@ -155,6 +155,7 @@ extension VoterAnswer: FieldCoded {
         writer.bytes(3, stamp?.octets ?? [])
         writer.bytes(4, table?.octets ?? [])
         writer.registers(5, ownRegisters)
+        writer.number(6, isProposing ? 1 : 0)
     }
 }
 

@@ -15,6 +15,8 @@ struct VoterAnswer: Sendable, Equatable {
     var stamp: Stamp?
     var table: RegisterTable?
     var ownRegisters: [String: Register] = [:]
+    /// The member is changing the table, so that a rival should wait.
+    var isProposing = false
 }
 
 /// What a voter has on its disk: the acceptor of Paxos. A change is synced before the answer leaves.

@@ -1,5 +1,3 @@
-import ClusterInterface
-import Synchronization
 import TestSupport
 import Testing
 
@@ -82,29 +80,6 @@ struct AgreementTests {
         await all[0].step()
         all.connect(1, 2)
         #expect(await all.take(by: 2) == 0)
-    }
-
-    @Test(
-        "after a lost ballot only the first member tries again at once; the others wait by their rank",
-        arguments: [(0, 72), (1, 3), (2, 2)])
-    func yielding(member: Int, ballots: Int) async throws {
-        let all = try await Assembly(4, isFounded: false)
-        let asked = Atomic(0)
-        all.cluster[3].answer(Agreement.call) { octets, _ async throws(CallFailure) in
-            guard let request = VoterRequest(octets: octets), case .look = request,
-                let answer = try? await all[3].answer(request)
-            else {
-                asked.add(1, ordering: .relaxed)
-                throw CallFailure("no answer")
-            }
-            return answer.octets
-        }
-        for _ in 0..<12 { await all[member].step() }
-        let count = asked.load(ordering: .relaxed)
-        #expect(count == ballots)
-        try all.start(3)
-        await all[member].handOver()
-        #expect(all[0].includesAllMembers)
     }
 
     @Test("the first table needs every member")

@@ -41,12 +41,15 @@ final class Assembly: Sendable {
 
     func id(_ index: Int) -> NodeID { cluster[index].ownMember.id }
 
-    func start(_ index: Int, etcd: FakeEtcd? = nil, on store: MemoryQueue? = nil, restore: UInt64 = 0) throws
-    {
+    func start(
+        _ index: Int, etcd: FakeEtcd? = nil, on store: MemoryQueue? = nil, restore: UInt64 = 0,
+        backOff: @escaping @Sendable () -> Void = {}
+    ) throws {
         cluster.clock.advance(by: .seconds(1))
         var seams = Agreement.Seams(uptime: { self.cluster.clock.now }, clock: { self.cluster.clock.now })
         seams.etcd = { etcd }
         seams.restore = { restore }
+        seams.backOff = { _ in backOff() }
         seams.membership = { [self] in
             .init(
                 cluster: "test", own: id(index), members: cluster[index].voters,
