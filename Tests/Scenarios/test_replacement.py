@@ -110,6 +110,39 @@ def test_the_founder_is_replaced_at_once_and_twice_with_nothing_but_its_line(wor
     wait_for(lambda: nodes[1].must("tenant", "ls", "-q").split() == ["acme", "t0", "t1"], "all tenants")
 
 
+def test_a_line_returns_only_when_the_next_member_can_be_lost(world):
+    nodes = world.cluster(3)
+    lines = [line_for(node, nodes[0]) for node in nodes]
+    world.mailboxes.defer()
+    sent = [node.send_until_final() for node in nodes for _ in range(8)]
+    for node in nodes:
+        await_copies(node)
+    nodes[0].wipe()
+    # The members must not outbid each other in their votes, and the new copies take longer than the join.
+    for node in nodes[1:]:
+        node.slow_disk(0.5)
+    nodes[0].start(ready=False)
+
+    def is_replaced():
+        """On a busy machine, the line can give up with a warning. It may then be run again."""
+        joined = nodes[0].run(*lines[0])
+        return joined.returncode == 0 and "does not vote" not in joined.stderr and "before you stop" not in joined.stderr
+
+    wait_for(is_replaced, "a replacement with new copies")
+    nodes[1].wipe()
+    nodes[2].slow_disk(0)
+    nodes[1].start(ready=False).must(*lines[1])
+    world.mailboxes.resume()
+
+    def is_delivered():
+        for node in nodes:
+            node.run("queue", "release", "--held-by", "take-over", "--yes", "--reason", "scenario")
+            node.retry()
+        return not world.mailboxes.missing(sent)
+
+    wait_for(is_delivered, "all mail")
+
+
 def test_a_line_needs_a_majority_that_sees_its_member_dead(world):
     first, second, third = world.cluster(3)
     spare = world.node()

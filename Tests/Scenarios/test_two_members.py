@@ -172,7 +172,9 @@ def test_a_replacement_line_says_that_the_mail_of_a_silent_member_is_held(world)
     wait_for(lambda: holder.sees()[owner.name] == "dead", "the death")
     joined = owner.start(ready=False).run(*line)
     assert joined.returncode == 0 and f"mail is held on {holder.name}" in joined.stderr, joined.stderr
-    wait_for(lambda: held(holder) == len(sent), "the held mail")
+    assert held(holder) == len(sent)
+    joined = world.node().run(*world.join_line(holder))
+    assert joined.returncode == 0 and "mail is held" not in joined.stderr, joined.stderr
     holder.must("queue", "release", "--held-by", "take-over", "--yes", "--reason", "scenario")
     expect_once(world, sent, [holder])
 

@@ -45,6 +45,8 @@ package struct CopyReport: Codable, Sendable {
         package var doubled: Int?
         /// Its messages with the hold `take-over`, and the copies that are about to get that hold.
         package var doubtful: Int?
+        /// Of `held`, the copies whose owner is dead or evicted. They are the only ones that a running member has.
+        package var orphaned: Int?
     }
 
     package var schema = AdminAPI.schema

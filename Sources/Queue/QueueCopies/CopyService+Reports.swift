@@ -42,7 +42,10 @@ extension CopyService {
         let (cluster, records) = (context.cluster, context.store)
         cluster.answer(Self.countCall, to: Bool.self) { [weak self] in
             guard let self else { return CopyReport.Member?.none }
+            // A take-over moves mail from the first count to the second. In this order, none is missed.
+            let orphaned = holder.orphanedCopies
             var counts = $0 ? try await verify() : counts
+            counts.orphaned = orphaned
             counts.doubtful = holder.copiesToHold + (store.host?.heldAfterTakeOver ?? 0)
             return counts
         }

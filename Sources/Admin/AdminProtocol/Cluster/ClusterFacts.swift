@@ -23,6 +23,8 @@ package struct ClusterFacts: Codable, Hashable, Sendable {
     package var newestOrder: UInt64?
     /// The names for which a replacement token was issued and not revoked. Absent if none was ever issued.
     package var replaceable: [String]?
+    /// True if this node has replaced a member of its name. Otherwise absent.
+    package var isReplacement: Bool?
 
     package init(
         cluster: String?, operatorKey: String?, node: String, linkKey: String, name: String, address: String?,

@@ -31,6 +31,9 @@ extension ClusterService {
         if let member, member.expectsReplacements {
             facts.replaceable = member.orders.replaceableNames.sorted()
         }
+        if let member, member.book.admission(of: member.me)?.succession?.predecessors.isEmpty == false {
+            facts.isReplacement = true
+        }
         return facts
     }
 

@@ -59,18 +59,10 @@ struct JoinCommand: ReportingCommand {
         if takesMail, let obstacle = (try? client.get(Routes.status))?.intake.stopped {
             screen.warn(Table.harmless("chappe: no mail is accepted yet: \(obstacle); see `chappe status`"))
         }
-        warnOfHeldMail(client, on: screen)
+        if takesMail, joining.isReplacementLine || (try? client.get(Routes.cluster))?.isReplacement == true {
+            LostMemberMail(screen: screen) { try? client.get(Routes.copies) }.waitForCopies()
+        }
         return outcome
-    }
-
-    /// A replacement evicts a member without the questions of `force-leave`.
-    private func warnOfHeldMail(_ client: AdminClient, on screen: Screen) {
-        guard let holders = try? client.get(Routes.copies).members.filter({ $1.doubtful ?? 0 > 0 }).keys,
-            !holders.isEmpty
-        else { return }
-        let advice = ForceLeaveCommand.advice(heldAt: holders.sorted())
-        screen.warn(
-            Table.harmless("chappe: since a member was lost, \(advice)"))
     }
 
     /// Returns the members once the node is ready. Nil for a witness, which has no name here, and for an old node.

@@ -78,6 +78,10 @@ struct Joining {
         }
     }
 
+    var isReplacementLine: Bool {
+        if case .token(let text) = credential { Token(text)?.permit.name != nil } else { false }
+    }
+
     /// A provisioning tool may run a member's replacement line on that member again.
     private func hasUsedLine() throws -> Bool {
         guard case .token(let text) = credential, let permit = Token(text)?.permit, let name = permit.name

@@ -43,6 +43,14 @@ extension CopyHolder {
         }
     }
 
+    /// The copies whose owner is dead, evicted or without its store. An owner that is stopped for a short time does not count.
+    var orphanedCopies: Int {
+        holdings.filter { holding in
+            guard !holding.isTakenOver, let owner = context.member(holding.owner) else { return true }
+            return !owner.isAlive && !owner.isUnlinked && !owner.isParked
+        }.reduce(0) { $0 + $1.count }
+    }
+
     /// The copies of evicted owners that are about to become held mail.
     var copiesToHold: Int {
         state.withLock { state in
