@@ -114,7 +114,7 @@ def test_a_line_returns_only_when_the_next_member_can_be_lost(world):
     nodes = world.cluster(3)
     lines = [line_for(node, nodes[0]) for node in nodes]
     world.mailboxes.defer()
-    sent = [node.send_until_final() for node in nodes for _ in range(8)]
+    sent = [node.send_until_final() for node in nodes for _ in range(20)]
     for node in nodes:
         await_copies(node)
     nodes[0].wipe()
