@@ -12,10 +12,13 @@ extension Agreement {
     private static let syncTimeout = Duration.seconds(4)
 
     /// Asks all members for their tables. Later requests go only to those that answer, so a frozen one delays once.
-    func look() async throws(Undecided) -> Tally {
+    ///
+    /// - Parameter last: Only the members that answered then are asked.
+    func look(after last: Tally? = nil) async throws(Undecided) -> Tally {
         guard seams.isConfirmed(), let membership else { throw .notReady }
         let own = latest
-        var answers = await answers(to: .look(having: own?.stamp), of: membership.members.map(\.id))
+        let asked = membership.members.map(\.id).filter { last == nil || last?.answers[$0] != nil }
+        var answers = await answers(to: .look(having: own?.stamp), of: asked)
         for (node, answer) in answers where answer.stamp == own?.stamp { answers[node]?.table = own }
         guard answers[membership.own] != nil else { throw .notReady }
         let tally = Tally(membership: membership, answers: answers, older: state.withLock { $0.older })

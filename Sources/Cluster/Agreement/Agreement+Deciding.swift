@@ -29,7 +29,7 @@ extension Agreement {
             guard tally.newest != nil else { throw .notReady }
             if let table = result(of: change, in: tally) { return table }
             do {
-                return try await proposing { [self] in
+                return try await proposing(after: tally, since: start) { [self] tally in
                     var proposal = try await open(after: tally, needsEtcd: needsEtcd)
                     // This may have interrupted a change of the voters. Until that ends, the former ones cannot be spared.
                     try await propose({ $0.formerVoters = [] }, &proposal)
@@ -134,7 +134,8 @@ extension Agreement {
 }
 
 extension RegisterTable {
-    fileprivate func changed(by change: (inout RegisterTable) -> Void, after tally: Tally) -> RegisterTable {
+    /// Includes what the voters have stored in their own registers.
+    func changed(by change: (inout RegisterTable) -> Void, after tally: Tally) -> RegisterTable {
         var table = self
         for answer in tally.answers.values { table.adopt(answer.ownRegisters) }
         change(&table)

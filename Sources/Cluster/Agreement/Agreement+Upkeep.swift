@@ -21,7 +21,7 @@ extension Agreement {
 
     /// Members that have only just joined must have the table before this node goes.
     package func handOver() async {
-        state.withLock { $0.unsettledSteps = Self.patienceSteps }
+        state.withLock { ($0.unsettledSteps, $0.failedSteps) = (Self.patienceSteps, 0) }
         await step()
     }
 
@@ -29,6 +29,7 @@ extension Agreement {
     package func step() async {
         if await isUnchanged() { return }
         let members = membership?.members ?? []
+        state.withLock { if $0.settledMembers != members { $0.failedSteps = 0 } }
         let isSettled = await settleDespiteRivals()
         state.withLock {
             $0.unsettledSteps = isSettled ? 0 : $0.unsettledSteps + 1
@@ -61,24 +62,32 @@ extension Agreement {
         return await etcdWithoutBallot(tally) == nil
     }
 
-    private var interval: Duration? {
+    /// The time until the next step, unless the members change.
+    var interval: Duration? {
         guard let membership else { return nil }
         // etcd gets about as many requests from a large cluster as from a small one.
         let idle = Self.intervalIdle * max(1, (membership.members.count - 1) / 2)
-        let steps = state.withLock { $0.unsettledSteps }
-        return steps == 0 ? idle : Self.intervalShortest * min(steps, 4)
+        let (steps, failures) = state.withLock { ($0.unsettledSteps, $0.failedSteps) }
+        return steps == 0 ? idle : min(Self.intervalShortest * min(steps, 4) * max(failures, 1), idle)
     }
 
     /// A join causes other decisions too, which must not delay the new member's vote.
+    ///
+    /// Each ballot makes the members sync. So after a step whose ballots have all failed, the next steps try only one.
     private func settleDespiteRivals() async -> Bool {
-        let start = seams.uptime()
+        let (start, hasFailed) = (seams.uptime(), state.withLock { $0.failedSteps > 0 })
         for attempt in 0..<Self.attemptsMost where !Task.isCancelled {
-            do { return try await settle(since: start) } catch {
-                let areVotersDue = !includesAllMembers || latest?.formerVoters.isEmpty == false
-                guard (error as? Undecided)?.isWorthRetrying == true, areVotersDue else { break }
+            do {
+                let isSettled = try await settle(since: start)
+                state.withLock { $0.failedSteps = 0 }
+                return isSettled
+            } catch {
+                guard (error as? Undecided)?.isWorthRetrying == true else { return false }
+                guard !hasFailed, !includesAllMembers || latest?.formerVoters.isEmpty == false else { break }
                 await seams.backOff(Self.backOffFirst * (1 << attempt))
             }
         }
+        state.withLock { $0.failedSteps += 1 }
         return false
     }
 
@@ -89,22 +98,33 @@ extension Agreement {
         let isAnyStarting = tally.silent.contains { $0.isAlive && !isOlder($0.id) }
         if etcd == nil, let table = tally.newest, table.stamp == state.withLock({ $0.decided?.stamp }),
             table.stamp == latest?.stamp, table.formerVoters.isEmpty,
-            table.voters == voters(after: table, tally),
-            tally.answers.values.allSatisfy({ $0.stamp == table.stamp && $0.promised == table.stamp.ballot })
+            table.voters == voters(after: table, tally), tally.highestPromise == table.stamp.ballot,
+            table.changed(by: { _ in }, after: tally) == table
         {
+            await resend(table, after: tally)
             return !isAnyStarting
         }
         guard
             tally.answers.keys.min() == tally.membership.own
                 || state.withLock({ $0.unsettledSteps }) >= Self.patienceSteps
         else { return false }
-        try await proposing { [self] in
+        try await proposing(after: tally, since: start) { [self] tally in
             var proposal = try await etcd == nil ? open(after: tally) : vote(after: tally)
             try await changeVoters(&proposal)
             if let etcd { try await passBallot(to: etcd, &proposal) }
             await announce(proposal)
         }
         return !isAnyStarting
+    }
+
+    /// Sends a decided table to the members that have missed it.
+    ///
+    /// That needs no ballot. With one, a member whose disk hangs would cause slow proposals without end, and decisions would wait for them.
+    private func resend(_ table: RegisterTable, after tally: Tally) async {
+        let behind = tally.answers.filter { $1.stamp != table.stamp }.map(\.key)
+        guard !behind.isEmpty else { return }
+        let stored = await answers(to: .store(table), of: behind).map(\.key)
+        _ = await answers(to: .decided(table.stamp), of: stored)
     }
 
     /// etcd, if it answers but cannot decide: it is new, was reset, or a vote has taken its ballot.

@@ -65,6 +65,8 @@ package final class Agreement: Service {
         var older: Set<NodeID> = []
         /// Steps in a row that have found work to do.
         var unsettledSteps = 0
+        /// Steps in a row whose ballots have all failed.
+        var failedSteps = 0
         /// The members at the last step that asked all of them.
         var settledMembers: [MemberIdentity] = []
         /// Whether a task of this node has the `proposalTurn`.

@@ -124,18 +124,20 @@ struct LoneVoidTests {
         #expect(try await pair.all[1].answer(.look(having: nil)).ownRegisters.isEmpty)
     }
 
-    @Test("after any decision, the void outlasts the owner's eviction")
-    func eviction() async throws {
+    @Test(
+        "after any decision or the next background step, the void outlasts the owner's eviction",
+        arguments: [true, false])
+    func eviction(decides: Bool) async throws {
         let pair = try await Pair()
         #expect(await pair.void(5))
-        #expect(await pair.all.take(by: 1) == 1)
+        if decides { #expect(await pair.all.take(by: 1) == 1) } else { await pair.all[0].step() }
         pair.all.connect(1)
         pair.all.evict(0)
         #expect(try await !pair.holderHas(5, asker: 1))
     }
 
     @Test(
-        "wherever the void interrupts the holder's vote, exactly one of them gets the term", arguments: 0..<5)
+        "wherever the void interrupts the holder's vote, exactly one of them gets the term", arguments: 0..<6)
     func duringVote(callsBefore: Int) async throws {
         let pair = try await Pair()
         let calls = Atomic(0)

@@ -26,7 +26,8 @@ struct RivalTests {
         let waits = Waits()
         #expect(try await assembly(proposingFor: waitCount, waits).take(by: 0) == 0)
         let count = waits.count.load(ordering: .relaxed)
-        #expect(count == min(waitCount, Agreement.rivalWaitsMost))
+        // The clock stands still, so the member waits before its turn and again in it.
+        #expect(count == min(waitCount, 2 * Agreement.rivalWaitsMost))
     }
 
     @Test("the wait for a proposal ends after its time")
@@ -53,11 +54,31 @@ struct RivalTests {
     @Test("a member shows its proposal only while it runs, also if it fails")
     func showing() async throws {
         let assembly = try await Assembly(3)
-        let isShown: @Sendable () async throws -> Bool? = {
+        let (tally, now) = (try await assembly[1].look(), assembly.cluster.clock.now)
+        let isShown: @Sendable (Tally) async throws -> Bool? = { _ in
             try await assembly[0].look().answers[assembly.id(1)]?.isProposing
         }
-        #expect(try await assembly[1].proposing(isShown) == true)
-        _ = try? await assembly[1].proposing { () -> Int in throw Undecided.contended }
-        #expect(try await isShown() == false)
+        #expect(try await assembly[1].proposing(after: tally, since: now, isShown) == true)
+        _ = try? await assembly[1].proposing(after: tally, since: now) { _ -> Int in throw Undecided.contended
+        }
+        #expect(try await isShown(tally) == false)
+    }
+
+    @Test("in its turn, a task looks for rivals again, but does not ask a silent member twice")
+    func lateRival() async throws {
+        let (assembly, waits) = (try await Assembly(3), Waits())
+        let rival = assembly[1]
+        try assembly.start(0) {
+            waits.count.add(1, ordering: .relaxed)
+            rival.state.withLock { $0.isProposing = false }
+        }
+        assembly.connect(0, 1)
+        let earlier = try await assembly[0].look()
+        assembly.connect(0, 1, 2)
+        rival.state.withLock { $0.isProposing = true }
+        let seen = try await assembly[0].proposing(after: earlier, since: assembly.cluster.clock.now) { $0 }
+        let count = waits.count.load(ordering: .relaxed)
+        #expect(count == 1)
+        #expect(seen.voters == earlier.voters)
     }
 }
