@@ -5,6 +5,7 @@ import shutil
 import spaces
 from harness import HOST, wait_for
 from nodeprocess import program
+from test_copies import queued
 
 ANNA = "anna@acme.example"
 GTUBE = "XJS*C4JDBQADN1.NSBN3*2IDNEN*GTUBE-STANDARD-ANTI-UBE-TEST-EMAIL*C.34X"
@@ -129,6 +130,8 @@ def test_a_line_returns_only_when_the_next_member_can_be_lost(world):
         return joined.returncode == 0 and "does not vote" not in joined.stderr and "before you stop" not in joined.stderr
 
     wait_for(is_replaced, "a replacement with new copies")
+    members = nodes[2].get("copies")["members"].values()
+    assert sum(member["copied"] for member in members) == len(sent), members
     nodes[1].wipe()
     nodes[2].slow_disk(0)
     nodes[1].start(ready=False).must(*lines[1])
@@ -138,9 +141,10 @@ def test_a_line_returns_only_when_the_next_member_can_be_lost(world):
         for node in nodes:
             node.run("queue", "release", "--held-by", "take-over", "--yes", "--reason", "scenario")
             node.retry()
-        return not world.mailboxes.missing(sent)
+        return not world.mailboxes.missing(sent) and not any(map(queued, nodes))
 
     wait_for(is_delivered, "all mail")
+    assert [len(world.mailboxes.arrivals(each)) for each in sent] == [1] * len(sent)
 
 
 def test_a_line_needs_a_majority_that_sees_its_member_dead(world):

@@ -39,6 +39,31 @@ extension CopyTests {
 
     func holds(at node: Node) -> [String]? { node.disk.contents.envelopes[Self.id]?.holds.map(\.by) }
 
+    enum OwnerFate: CaseIterable { case runs, dies, isParked, isUnlinked, returnsAfterVerdict }
+
+    @Test(
+        "a copy counts as orphaned only if its owner cannot send the message", arguments: OwnerFate.allCases)
+    func orphaned(fate: OwnerFate) async throws {
+        try await acceptAndCopy()
+        switch fate {
+        case .runs: break
+        case .dies, .isParked:
+            cluster.setAlive(false, member: 0)
+            cluster.setParked(fate == .isParked, member: 0)
+        case .isUnlinked: cluster.unlink(member: 0)
+        case .returnsAfterVerdict:
+            cluster.setAlive(false, member: 0)
+            for _ in 0..<10 where holder.service.holder.holdings.first?.isTakenOver == false {
+                cluster.clock.advance(by: .seconds(6))
+                await holder.service.stepMembers()
+                _ = await holder.service.step(aboutOwner: owner.id)
+            }
+            cluster.setAlive(true, member: 0)
+        }
+        let report = await holder.service.report(verifying: false)
+        #expect(report.members["node3"]?.orphaned == ([.dies, .returnsAfterVerdict].contains(fate) ? 1 : 0))
+    }
+
     @Test(
         "with a slow holder, prefer answers after a second, require waits, and both get their copy",
         arguments: [CopyPolicy.prefer, .require])

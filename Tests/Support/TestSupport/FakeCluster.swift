@@ -44,6 +44,11 @@ package final class FakeCluster: Sendable {
         state.withLock { $0.members[index].isParked = isParked }
     }
 
+    /// The member runs, but no call reaches it.
+    package func unlink(member index: Int) {
+        state.withLock { ($0.members[index].isAlive, $0.members[index].isUnlinked) = (false, true) }
+    }
+
     package func putOnDetour(member index: Int) { state.withLock { $0.members[index].isOnDetour = true } }
 
     package func add(_ text: String, to table: OrderedTable, lifetime: Duration? = nil) {
