@@ -138,6 +138,9 @@ def test_the_copies_stay_trusted_while_their_owner_is_seen_not_to_work(world, fa
 def test_the_copies_stay_trusted_if_the_owners_store_fails_while_its_holder_restarts(world):
     owner, holder = world.cluster(2)
     sent = queue_copied(world, owner, [holder])
+    # A failed store cannot send a change that the holder has missed, and the copies would be doubtful. Verifying sends the changes.
+    await_deferral(owner, *sent)
+    assert owner.get("copies?verify=true")["members"][owner.name]["copied"] == len(sent)
     holder.stop()
     owner.refuse_writes()
     wait_for(lambda: owner.send() and status_shows(owner, "store cannot write"), "the failure of the store")
@@ -230,7 +233,7 @@ def test_with_take_over_after_neither_a_new_member_nor_its_death_stops_a_lone_ow
 @pytest.mark.parametrize("restarts", [False, True])
 def test_a_member_that_joins_while_the_holder_is_dead_stops_no_mail(world, restarts, freezes):
     owner, _, _, sent = join_after_death(world, "", freezes)
-    wait_for(lambda: status_shows(owner, "a new etcd needs an answer"), "the third member")
+    wait_for(lambda: status_shows(owner, "a new etcd needs an answer from every member; start, repair,"), "the third member")
     if restarts:
         owner.stop()
         owner.start(ready=False)
