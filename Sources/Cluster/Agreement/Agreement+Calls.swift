@@ -8,8 +8,10 @@ import Timers
 extension Agreement {
     static let call = "agreement/vote"
     static let recordKey = Array("agreement/voter".utf8)
-    private static let lookTimeout = Duration.seconds(1)
-    private static let syncTimeout = Duration.seconds(4)
+    static let lookTimeout = Duration.seconds(1)
+    static let syncTimeout = Duration.seconds(4)
+    /// After this time, a proposal goes on without the voters that it does not need.
+    static let stragglerPatience = Duration.milliseconds(500)
 
     /// Asks all members for their tables. Later requests go only to those that answer, so a frozen one delays once.
     ///
@@ -26,18 +28,36 @@ extension Agreement {
         return tally
     }
 
+    /// Makes a request that needs a sync. One slow disk must not delay each decision, so a late member is asked again only if it is needed.
+    ///
+    /// The second request waits for the sync of the first, and causes none of its own.
     func ask(_ request: VoterRequest, after last: Tally) async -> Tally {
-        Tally(
-            membership: last.membership, answers: await answers(to: request, of: Array(last.answers.keys)),
-            older: last.older)
+        let (asked, start) = (Array(last.answers.keys), seams.uptime())
+        let quick = await answers(to: request, of: asked, within: Self.stragglerPatience)
+        var tally = Tally(membership: last.membership, answers: quick, older: last.older)
+        let late = asked.filter { quick[$0] == nil }
+        // The clock of the timeout is finer than `uptime`.
+        guard seams.uptime() - start > Self.stragglerPatience * 0.9,
+            needs(late, for: request, tally, after: last)
+        else { return tally }
+        let slow = await answers(to: request, of: late, within: Self.syncTimeout - Self.stragglerPatience)
+        tally.answers.merge(slow) { $1 }
+        return tally
     }
 
-    func answers(to request: VoterRequest, of nodes: [NodeID]) async -> [NodeID: VoterAnswer] {
-        let timeout =
-            switch request {
-            case .look, .decided: Self.lookTimeout
-            case .promise, .store: Self.syncTimeout
-            }
+    /// A member without a vote counts as needed, because it gets one only if it takes part in a ballot.
+    private func needs(_ late: [NodeID], for request: VoterRequest, _ tally: Tally, after last: Tally) -> Bool
+    {
+        // A ballot needs its owner's promise.
+        if case .promise = request, late.contains(last.membership.own) { return true }
+        let table = if case .store(let new) = request { new } else { last.newest }
+        guard let table, tally.has(.majority, of: table) else { return true }
+        return !last.voters.filter { late.contains($0.node) }.isSubset(of: table.fullVoters)
+    }
+
+    func answers(
+        to request: VoterRequest, of nodes: [NodeID], within timeout: Duration = Agreement.lookTimeout
+    ) async -> [NodeID: VoterAnswer] {
         let results = await cluster.call(Self.call, onEach: nodes, request.octets, timeout: timeout)
         state.withLock { state in
             for (node, result) in results {
@@ -54,8 +74,12 @@ extension Agreement {
         guard seams.isConfirmed(), let membership else { throw Undecided.notReady }
         // A request that changes nothing must not wait for the disk.
         if case (let answer, nil) = outcome(of: request, in: membership) {
-            if case .decided(let stamp) = request, let table = latest, table.stamp == stamp {
+            guard case .decided(let stamp) = request else { return answer }
+            // If this node has not stored the table yet, a step gets it from the others.
+            if let table = latest, table.stamp == stamp {
                 learn(table, isDecided: true)
+            } else {
+                changes.request()
             }
             return answer
         }

@@ -34,7 +34,7 @@ extension Agreement {
                     // This may have interrupted a change of the voters. Until that ends, the former ones cannot be spared.
                     try await propose({ $0.formerVoters = [] }, &proposal)
                     try await propose(change, &proposal)
-                    return await announce(proposal)
+                    return await announce(proposal, to: tally)
                 }
             } catch {
                 failure = error as? Undecided ?? .contended
@@ -113,9 +113,10 @@ extension Agreement {
         proposal.table = next
     }
 
+    /// - Parameter tally: It includes the members that were too slow for the ballot.
     @discardableResult
-    func announce(_ proposal: Proposal) async -> RegisterTable {
-        _ = await ask(.decided(proposal.table.stamp), after: proposal.tally)
+    func announce(_ proposal: Proposal, to tally: Tally) async -> RegisterTable {
+        _ = await answers(to: .decided(proposal.table.stamp), of: Array(tally.answers.keys))
         return proposal.table
     }
 

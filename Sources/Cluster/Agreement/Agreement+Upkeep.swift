@@ -27,6 +27,7 @@ extension Agreement {
 
     /// One round of `run`.
     package func step() async {
+        noteMembersWithoutVote()
         if await isUnchanged() { return }
         let members = membership?.members ?? []
         state.withLock { if $0.settledMembers != members { $0.failedSteps = 0 } }
@@ -112,7 +113,7 @@ extension Agreement {
             var proposal = try await etcd == nil ? open(after: tally) : vote(after: tally)
             try await changeVoters(&proposal)
             if let etcd { try await passBallot(to: etcd, &proposal) }
-            await announce(proposal)
+            await announce(proposal, to: tally)
         }
         return !isAnyStarting
     }
@@ -123,7 +124,7 @@ extension Agreement {
     private func resend(_ table: RegisterTable, after tally: Tally) async {
         let behind = tally.answers.filter { $1.stamp != table.stamp }.map(\.key)
         guard !behind.isEmpty else { return }
-        let stored = await answers(to: .store(table), of: behind).map(\.key)
+        let stored = await answers(to: .store(table), of: behind, within: Self.syncTimeout).map(\.key)
         _ = await answers(to: .decided(table.stamp), of: stored)
     }
 

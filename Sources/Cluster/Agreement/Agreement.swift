@@ -69,6 +69,8 @@ package final class Agreement: Service {
         var failedSteps = 0
         /// The members at the last step that asked all of them.
         var settledMembers: [MemberIdentity] = []
+        /// When a step first found each of the living members that do not vote.
+        var withoutVoteSince: [NodeID: Timestamp] = [:]
         /// Whether a task of this node has the `proposalTurn`.
         var isProposing = false
         var watchers: [Wakeup] = []

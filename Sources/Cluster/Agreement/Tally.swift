@@ -7,7 +7,7 @@ struct Tally: Sendable {
     enum Share { case half, majority }
 
     let membership: Agreement.Membership
-    let answers: [NodeID: VoterAnswer]
+    var answers: [NodeID: VoterAnswer]
     /// Members whose version stores no tables.
     var older: Set<NodeID> = []
 

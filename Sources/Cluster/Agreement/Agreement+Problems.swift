@@ -1,0 +1,35 @@
+package import AdminProtocol
+import ClusterInterface
+import MailValues
+import Synchronization
+
+/// A member without a vote looks healthy, but does not help in a failure.
+extension Agreement {
+    /// A member that joins usually votes within this time.
+    static let voteTimeUsual = Duration.seconds(15)
+
+    package var problems: [NodeStatus.Problem] {
+        let (since, dueAt) = (state.withLock { $0.withoutVoteSince }, seams.uptime() - Self.voteTimeUsual)
+        return membersWithoutVote.filter { since[$0.id].map { $0 <= dueAt } == true }.map {
+            NodeStatus.Problem(
+                .degraded, "\($0.name) does not vote yet, so a dead member's mail may wait",
+                advice: "start the members that are down, and look for a slow or failed disk "
+                    + "with `chappe status` on each member")
+        }
+    }
+
+    func noteMembersWithoutVote() {
+        let (members, now) = (membersWithoutVote, seams.uptime())
+        state.withLock { state in
+            state.withoutVoteSince = members.reduce(into: [:]) {
+                $0[$1.id] = state.withoutVoteSince[$1.id] ?? now
+            }
+        }
+    }
+
+    /// Empty before the first table, which waits for the upgrade of all members.
+    private var membersWithoutVote: [MemberIdentity] {
+        guard let membership, let voters = latest?.fullVoters.map(\.node) else { return [] }
+        return membership.members.filter { $0.isAlive && !isOlder($0.id) && !voters.contains($0.id) }
+    }
+}
