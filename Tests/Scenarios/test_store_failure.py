@@ -49,6 +49,22 @@ def test_a_store_that_works_again_sends_nothing_of_a_tenant_that_was_suspended_m
     assert not world.remote.arrivals(queued)
 
 
+def test_status_names_a_slow_disk_and_the_member_that_gets_no_vote_because_of_it(world):
+    first, slow = world.cluster(2)
+    slow.slow_disk(5)
+    try:
+        new = world.node()
+        world.join(new, first)
+        slow.await_problem("the disk is slow")
+        for node in first, new:
+            node.await_problem(f"{new.name} does not vote yet")
+    finally:
+        slow.slow_disk(0)
+    world.await_votes([first, slow, new])
+    for node in first, slow, new:
+        node.must("await", "healthy")
+
+
 def test_a_node_whose_disk_has_hung_accepts_nothing_of_a_tenant_that_was_suspended_meanwhile(world):
     nodes = world.cluster(3)
     world.await_etcd(nodes)

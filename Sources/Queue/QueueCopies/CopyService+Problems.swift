@@ -139,7 +139,7 @@ extension CopyService {
         }
     }
 
-    /// A running owner stops calling its holder only if its store has failed. In a cluster of two, no vote can succeed then.
+    /// A running owner stops calling its holder if its store has failed, or if the holder's disk is too slow. A vote may fail then too.
     private var copiesOfSickOwners: [NodeStatus.Problem] {
         holder.holdings.filter {
             $0.waitsForMembers && $0.count > $0.stale && context.member($0.owner)?.isAlive == true
@@ -148,7 +148,8 @@ extension CopyService {
             return NodeStatus.Problem(
                 .degraded,
                 "this node cannot take over \($0.count.counted("message")) of \(name) until most members agree",
-                advice: "repair the store of \(name); only if its disk is lost for good: "
+                advice: "look for a failed or slow disk with `chappe status`, here and on \(name); "
+                    + "only if the disk of \(name) is lost for good: "
                     + "`chappe force-leave \(name) --even-if-alive --reason …`"
             ).alerting(.waitingMail, about: [name])
         }

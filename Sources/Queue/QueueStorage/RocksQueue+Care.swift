@@ -7,6 +7,9 @@ extension RocksQueue {
     /// Nil unless the disk hangs. The store refuses nothing then, because the write may still succeed.
     package var stall: String? { health.stall() }
 
+    /// How long the last write took, if the disk is too slow for the work of a cluster.
+    package var slowWrite: Duration? { health.slowWrite() }
+
     /// How much more it can write before it refuses new mail.
     package var roomOctets: Int { space.roomOctets }
 

@@ -9,6 +9,9 @@ final class StoreHealth: Sendable {
         var refusal: StoreError?
         /// When the writer last began or finished a batch. Nil while it waits for work.
         var busySince: ContinuousClock.Instant?
+        var wasLastWriteSlow = false
+        /// The last write, if it and the one before it were slow.
+        var slowWrite: (time: Duration, endedAt: ContinuousClock.Instant)?
         var findings: Set<StoreFinding> = []
         var log: @Sendable (String) -> Void = { _ in }
         var beforeRecovery: @Sendable () -> Void = {}
@@ -18,6 +21,10 @@ final class StoreHealth: Sendable {
     private static let findingsTold = 8
     /// If one write takes longer, the disk counts as hung.
     static let writeLongest = Duration.seconds(15)
+    /// The other members wait this long for a copy or a vote.
+    static let writeSlow = Duration.seconds(4)
+    /// An idle store makes no write that would show its recovery.
+    static let slowWriteShownFor = Duration.seconds(30)
 
     private let well = Atomic<Bool>(true)
     private let state = Mutex(State())
@@ -35,6 +42,10 @@ final class StoreHealth: Sendable {
         return "the disk has not finished a write for \((now - since).components.seconds) s"
     }
 
+    func slowWrite(now: ContinuousClock.Instant = .now) -> Duration? {
+        state.withLock { $0.slowWrite }.flatMap { now - $0.endedAt < Self.slowWriteShownFor ? $0.time : nil }
+    }
+
     func logFailures(to log: @escaping @Sendable (String) -> Void) { state.withLock { $0.log = log } }
 
     func beforeRecovery(_ body: @escaping @Sendable () -> Void) {
@@ -45,7 +56,12 @@ final class StoreHealth: Sendable {
 
     func batchWritten(commits: Int, octets: Int, growth: Int, removals: Int) {
         state.withLock { state in
-            if state.busySince != nil { state.busySince = .now }
+            if let since = state.busySince {
+                let now = ContinuousClock.now
+                let isSlow = now - since >= Self.writeSlow
+                state.slowWrite = isSlow && state.wasLastWriteSlow ? (now - since, now) : nil
+                (state.busySince, state.wasLastWriteSlow) = (now, isSlow)
+            }
             state.statistics.commits += commits
             state.statistics.batches += 1
             state.statistics.batchOctets += octets

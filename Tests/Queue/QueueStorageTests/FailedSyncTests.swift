@@ -49,6 +49,18 @@ import Testing
         #expect(logged.last == "the store is open again")
     }
 
+    @Test("the disk counts as slow after two slow writes in a row, until a quick one or a pause")
+    func slowWrites() {
+        let health = StoreHealth()
+        let isSlow = [true, false, true, true, false, true, true].map { isSlowWrite in
+            health.setBusy(since: isSlowWrite ? .now - StoreHealth.writeSlow : .now + .seconds(600))
+            health.batchWritten(commits: 1, octets: 1, growth: 0, removals: 0)
+            return health.slowWrite(now: .now - .seconds(600)) != nil
+        }
+        #expect(isSlow == [false, false, false, true, false, false, true])
+        #expect(health.slowWrite(now: .now + StoreHealth.slowWriteShownFor) == nil)
+    }
+
     @Test("the node hears of a recovery while the store still refuses mail")
     func beforeRecovery() {
         let health = StoreHealth()

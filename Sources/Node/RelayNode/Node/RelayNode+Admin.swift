@@ -137,6 +137,12 @@ extension RelayNode: AdminBackend, HealthSource {
         if let sick = status.store.sick {
             problems.append(
                 .init(.critical, "the store cannot write: \(sick)", advice: "see \(Runbook.storeSick.path)"))
+        } else if let time = store.slowWrite {
+            problems.append(
+                .init(
+                    .degraded, "the disk is slow: the last write took \(time.components.seconds) s",
+                    advice: "check the disk and its load; see \(Runbook.storeSick.path)"
+                ).alerting(.node, about: ["slow disk"]))
         }
         switch store.intakeRefusal {
         case .full?:

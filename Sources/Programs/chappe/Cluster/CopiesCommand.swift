@@ -50,7 +50,8 @@ struct LostCommand: ReportingCommand {
                 "At \(list.at), \(Wording.count(list.count, "message")) of \(Table.harmless(member)) had no copy."
             ]
             + list.copiesAt.sorted { $0.key < $1.key }.map {
-                "\(Wording.count($1)) more had their copy at \(Table.harmless($0)), which is down or has been replaced."
+                "\(Wording.count($1)) more had their copy at \(Table.harmless($0)), which is down or has been replaced. "
+                    + "They are lost only if that member had not taken them over and passed them on."
             } + [
                 "Not counted: mail with `copies: local`, and mail that it accepted while it reached no member."
             ]
