@@ -12,6 +12,8 @@ extension Agreement {
     static let syncTimeout = Duration.seconds(4)
     /// After this time, a proposal goes on without the voters that it does not need.
     static let stragglerPatience = Duration.milliseconds(500)
+    /// Requests that wait for a slow disk must not use up the room for a member's other calls.
+    static let waitingRequestsMost = 8
 
     /// Asks all members for their tables. Later requests go only to those that answer, so a frozen one delays once.
     ///
@@ -28,31 +30,24 @@ extension Agreement {
         return tally
     }
 
-    /// Makes a request that needs a sync. One slow disk must not delay each decision, so a late member is asked again only if it is needed.
+    /// Makes a request that needs a sync. One slow disk must not delay each decision, so late members are asked again only if needed.
     ///
     /// The second request waits for the sync of the first, and causes none of its own.
     func ask(_ request: VoterRequest, after last: Tally) async -> Tally {
         let (asked, start) = (Array(last.answers.keys), seams.uptime())
-        let quick = await answers(to: request, of: asked, within: Self.stragglerPatience)
-        var tally = Tally(membership: last.membership, answers: quick, older: last.older)
-        let late = asked.filter { quick[$0] == nil }
+        var tally = last
+        tally.answers = await answers(to: request, of: asked, within: Self.stragglerPatience)
         // The clock of the timeout is finer than `uptime`.
-        guard seams.uptime() - start > Self.stragglerPatience * 0.9,
-            needs(late, for: request, tally, after: last)
-        else { return tally }
+        let hasTimedOut = seams.uptime() - start > Self.stragglerPatience * 0.9
+        let isEnough =
+            if case .store(let table) = request { tally.has(.majority, of: table) } else {
+                hasEnoughPromises(tally, after: last)
+            }
+        guard hasTimedOut, !isEnough else { return tally }
+        let late = asked.filter { tally.answers[$0] == nil }
         let slow = await answers(to: request, of: late, within: Self.syncTimeout - Self.stragglerPatience)
         tally.answers.merge(slow) { $1 }
         return tally
-    }
-
-    /// A member without a vote counts as needed, because it gets one only if it takes part in a ballot.
-    private func needs(_ late: [NodeID], for request: VoterRequest, _ tally: Tally, after last: Tally) -> Bool
-    {
-        // A ballot needs its owner's promise.
-        if case .promise = request, late.contains(last.membership.own) { return true }
-        let table = if case .store(let new) = request { new } else { last.newest }
-        guard let table, tally.has(.majority, of: table) else { return true }
-        return !last.voters.filter { late.contains($0.node) }.isSubset(of: table.fullVoters)
     }
 
     func answers(
@@ -83,6 +78,12 @@ extension Agreement {
             }
             return answer
         }
+        defer { state.withLock { $0.waitingRequests -= 1 } }
+        let place = state.withLock {
+            $0.waitingRequests += 1
+            return $0.waitingRequests
+        }
+        guard place <= Self.waitingRequestsMost else { throw Undecided.notReady }
         return try await recordTurn.with { [self] in
             let (answer, changed) = outcome(of: request, in: membership)
             guard let changed else { return answer }

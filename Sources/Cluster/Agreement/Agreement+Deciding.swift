@@ -34,7 +34,7 @@ extension Agreement {
                     // This may have interrupted a change of the voters. Until that ends, the former ones cannot be spared.
                     try await propose({ $0.formerVoters = [] }, &proposal)
                     try await propose(change, &proposal)
-                    return await announce(proposal, to: tally)
+                    return await announce(proposal)
                 }
             } catch {
                 failure = error as? Undecided ?? .contended
@@ -92,8 +92,23 @@ extension Agreement {
         }
         var table = promises.newest ?? RegisterTable(stamp: Stamp(ballot: ballot), voters: promises.voters)
         (table.stamp, table.isInEtcd) = (Stamp(ballot: ballot), false)
-        try await store(table, on: .majority, after: promises)
-        return Proposal(table: table, tally: promises)
+        // A member whose promise is late still takes part, so that it gets the tables and a vote.
+        var members = promises
+        if hasEnoughPromises(promises, after: tally) {
+            members.answers.merge(tally.answers) { promise, _ in promise }
+        }
+        try await store(table, on: .majority, after: members)
+        return Proposal(table: table, tally: members)
+    }
+
+    /// Whether the members that have promised can decide without the late ones, also after new members have become voters.
+    ///
+    /// A change of the voters that needs a slow new member would block all decisions.
+    func hasEnoughPromises(_ promises: Tally, after last: Tally) -> Bool {
+        guard let table = last.newest, promises.answers[last.membership.own] != nil else { return false }
+        var next = table
+        next.voters = voters(after: table, last)
+        return promises.has(.majority, of: table) && promises.has(.majority, of: next)
     }
 
     func propose(_ change: (inout RegisterTable) -> Void, _ proposal: inout Proposal) async throws(Undecided)
@@ -113,10 +128,9 @@ extension Agreement {
         proposal.table = next
     }
 
-    /// - Parameter tally: It includes the members that were too slow for the ballot.
     @discardableResult
-    func announce(_ proposal: Proposal, to tally: Tally) async -> RegisterTable {
-        _ = await answers(to: .decided(proposal.table.stamp), of: Array(tally.answers.keys))
+    func announce(_ proposal: Proposal) async -> RegisterTable {
+        _ = await answers(to: .decided(proposal.table.stamp), of: Array(proposal.tally.answers.keys))
         return proposal.table
     }
 

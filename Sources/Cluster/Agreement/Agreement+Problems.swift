@@ -29,7 +29,10 @@ extension Agreement {
 
     /// Empty before the first table, which waits for the upgrade of all members.
     private var membersWithoutVote: [MemberIdentity] {
-        guard let membership, let voters = latest?.fullVoters.map(\.node) else { return [] }
-        return membership.members.filter { $0.isAlive && !isOlder($0.id) && !voters.contains($0.id) }
+        guard seams.isConfirmed(), let membership, let voters = latest?.fullVoters else { return [] }
+        // Only this node knows that a restore has made it a new voter.
+        let own = ownRecord?.voter
+        let voting = voters.filter { $0.node != membership.own || $0 == own }.map(\.node)
+        return membership.members.filter { $0.isAlive && !isOlder($0.id) && !voting.contains($0.id) }
     }
 }

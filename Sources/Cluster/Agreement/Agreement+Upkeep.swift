@@ -22,7 +22,8 @@ extension Agreement {
     /// Members that have only just joined must have the table before this node goes.
     package func handOver() async {
         state.withLock { ($0.unsettledSteps, $0.failedSteps) = (Self.patienceSteps, 0) }
-        await step()
+        // The second step waits for the members that a ballot has left behind.
+        for _ in 0..<2 { await step() }
     }
 
     /// One round of `run`.
@@ -113,7 +114,7 @@ extension Agreement {
             var proposal = try await etcd == nil ? open(after: tally) : vote(after: tally)
             try await changeVoters(&proposal)
             if let etcd { try await passBallot(to: etcd, &proposal) }
-            await announce(proposal, to: tally)
+            await announce(proposal)
         }
         return !isAnyStarting
     }
@@ -138,7 +139,7 @@ extension Agreement {
     }
 
     /// The members that have answered, and the voters that are only silent.
-    private func voters(after table: RegisterTable, _ tally: Tally) -> Set<Voter> {
+    func voters(after table: RegisterTable, _ tally: Tally) -> Set<Voter> {
         tally.voters.union(
             table.voters.filter {
                 tally.answers[$0.node] == nil && !tally.membership.hasLeft($0.node) && !isOlder($0.node)

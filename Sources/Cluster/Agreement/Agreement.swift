@@ -73,6 +73,8 @@ package final class Agreement: Service {
         var withoutVoteSince: [NodeID: Timestamp] = [:]
         /// Whether a task of this node has the `proposalTurn`.
         var isProposing = false
+        /// Requests that wait for this node's disk.
+        var waitingRequests = 0
         var watchers: [Wakeup] = []
         /// When each member last called this voter.
         var calledAt: [NodeID: Timestamp] = [:]

@@ -1,5 +1,6 @@
 import AdminProtocol
 import ClusterInterface
+import QueueEngine
 import Synchronization
 import TestSupport
 import Testing
@@ -49,6 +50,55 @@ struct StragglerTests {
         let all = try await Assembly(3)
         _ = slowDown(2, of: all)
         #expect(await all.take(by: 2) == 2)
+    }
+
+    @Test("a decision includes what it has stored alone, also if its promise is late")
+    func ownRegisters() async throws {
+        let all = try await Assembly(3)
+        _ = try await all[2].changeOwn("own") { $0.set("own", to: [7]) }
+        _ = slowDown(2, of: all)
+        #expect(await all.take(by: 0) == 0)
+        #expect(all[0].known("own").value == [7])
+    }
+
+    @Test("it refuses requests while too many wait for its disk, and a repeated request causes no sync")
+    func backlog() async throws {
+        let all = try await Assembly(3)
+        let request = VoterRequest.promise(Ballot(round: 9, owner: try #require(all[0].ownRecord?.voter)))
+        all.stores[2].stall()
+        let results = await withTaskGroup(of: Bool.self) { group in
+            for _ in 0...Agreement.waitingRequestsMost {
+                group.addTask { (try? await all[2].answer(request)) != nil }
+            }
+            let first = await group.next()
+            all.stores[2].proceed()
+            return await group.reduce(into: [first]) { $0.append($1) }
+        }
+        #expect(results == [false] + Array(repeating: true, count: Agreement.waitingRequestsMost))
+        all.stores[2].fail(1, with: .full)
+        #expect(try await all[2].answer(request).promised?.round == 9)
+    }
+
+    @Test("a restored member reports that it has no vote")
+    func restored() async throws {
+        let all = try await Assembly(3)
+        try all.start(2, restore: 7)
+        all.connect(2)
+        for _ in 0..<2 { await all[2].step() }
+        all.cluster.clock.advance(by: Agreement.voteTimeUsual)
+        #expect(all[2].problems.count == 1)
+    }
+
+    @Test("a new member that cannot store gets no vote if each decision would then need it")
+    func neededNewcomer() async throws {
+        let all = try await Assembly(4)
+        let new = all.id(3)
+        _ = try await all[0].decide { $0.voters = $0.voters.filter { $0.node != new } }
+        all.stores[3].fail(.max, with: .full)
+        all.connect(0, 1, 3)
+        await all[0].step()
+        #expect(!all[0].includesAllMembers)
+        #expect(await all.take(by: 1) == 1)
     }
 
     @Test("it gets a vote, and until then the others report that it has none")
