@@ -180,6 +180,8 @@ def test_a_holder_that_was_down_learns_what_the_dead_owner_did_meanwhile(world):
     holder.stop()
     for command, message in ("hold", stopped), ("delete", deleted):
         assert holder.name in owner.run("queue", command, message.id, "--yes", "--reason", "scenario").stderr
+    # The third member has no copies, so it gets no calls. It must still confirm the holder's copies after such a silence.
+    time.sleep(5)
     owner.wipe()
     holder.start()
     world.evict(owner, holder)

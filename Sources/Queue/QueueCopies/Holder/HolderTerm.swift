@@ -156,6 +156,8 @@ struct HolderTerm: Sendable, Equatable {
             return []
         case (_, .tick(let situation)): return tick(situation, now)
         case (_, .questioned(let situation)):
+            // An owner does not call a member without copies. Doubt here would keep this node from confirming those of others.
+            guard situation.hasCopies else { return [] }
             if !isTimed { freshness?.expire(now: now) }
             // The owner may have run again and delivered, unseen by this node.
             let isAway = situation.owner == .silent || freshness?.isOwnerStopped == true

@@ -170,6 +170,14 @@ struct HolderTermTests {
         #expect(holder.term.isDoubtful && holder.disk.evidence == .behind)
     }
 
+    @Test("a question causes no doubt at a member without copies")
+    func questionWithoutCopies() {
+        var holder = Holder(isTimed: false)
+        holder.situation.hasCopies = false
+        holder.at(600, .questioned(holder.situation))
+        #expect(!holder.term.isDoubtful && holder.disk.evidence == .unknown)
+    }
+
     @Test(
         "a stopped owner's copies are doubtful only while an observer without a vote is silent",
         arguments: [true, false], [true, false])
