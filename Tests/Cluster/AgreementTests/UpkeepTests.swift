@@ -73,8 +73,8 @@ struct UpkeepTests {
         #expect(count == Agreement.attemptsMost + laterSteps)
         #expect(all[member].interval == .seconds(5))
         try all.start(3)
-        // A member that leaves has only one step, so that step must try again.
-        all.stores[3].fail(1, with: .full)
+        // A member that leaves has only two steps, so each must try again.
+        all.stores[3].fail(2, with: .full)
         await all[member].handOver()
         #expect(all[0].includesAllMembers)
     }
