@@ -51,7 +51,7 @@ struct LostCommand: ReportingCommand {
             ]
             + list.copiesAt.sorted { $0.key < $1.key }.map {
                 "\(Wording.count($1)) more had their copy at \(Table.harmless($0)), which is down or has been replaced. "
-                    + "They are lost only if that member had not taken them over and passed them on."
+                    + "They are safe if that member comes back, or has passed them on."
             } + [
                 "Not counted: mail with `copies: local`, and mail that it accepted while it reached no member."
             ]
