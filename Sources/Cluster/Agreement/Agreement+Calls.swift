@@ -34,25 +34,28 @@ extension Agreement {
     ///
     /// The second request waits for the sync of the first, and causes none of its own.
     func ask(_ request: VoterRequest, after last: Tally) async -> Tally {
-        let (asked, start) = (Array(last.answers.keys), seams.uptime())
+        let first = await send(request, to: Array(last.answers.keys), within: Self.stragglerPatience)
         var tally = last
-        tally.answers = await answers(to: request, of: asked, within: Self.stragglerPatience)
-        // The clock of the timeout is finer than `uptime`.
-        let hasTimedOut = seams.uptime() - start > Self.stragglerPatience * 0.9
+        tally.answers = first.answers
         let isEnough =
             if case .store(let table) = request { tally.has(.majority, of: table) } else {
                 hasEnoughPromises(tally, after: last)
             }
-        guard hasTimedOut, !isEnough else { return tally }
-        let late = asked.filter { tally.answers[$0] == nil }
-        let slow = await answers(to: request, of: late, within: Self.syncTimeout - Self.stragglerPatience)
-        tally.answers.merge(slow) { $1 }
+        guard !first.late.isEmpty, !isEnough else { return tally }
+        let rest = Self.syncTimeout - Self.stragglerPatience
+        tally.answers.merge(await answers(to: request, of: first.late, within: rest)) { $1 }
         return tally
     }
 
     func answers(
         to request: VoterRequest, of nodes: [NodeID], within timeout: Duration = Agreement.lookTimeout
     ) async -> [NodeID: VoterAnswer] {
+        await send(request, to: nodes, within: timeout).answers
+    }
+
+    private func send(
+        _ request: VoterRequest, to nodes: [NodeID], within timeout: Duration
+    ) async -> (answers: [NodeID: VoterAnswer], late: [NodeID]) {
         let results = await cluster.call(Self.call, onEach: nodes, request.octets, timeout: timeout)
         state.withLock { state in
             for (node, result) in results {
@@ -62,7 +65,10 @@ extension Agreement {
                 }
             }
         }
-        return results.compactMapValues { (try? $0.get()).flatMap(VoterAnswer.init(octets:)) }
+        let late = nodes.filter {
+            if case .failure(let failure) = results[$0] { failure.isTimeout } else { false }
+        }
+        return (results.compactMapValues { (try? $0.get()).flatMap(VoterAnswer.init(octets:)) }, late)
     }
 
     func answer(_ request: VoterRequest) async throws -> VoterAnswer {

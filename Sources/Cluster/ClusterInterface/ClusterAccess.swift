@@ -77,7 +77,12 @@ package struct OrderedEntry: Sendable, Equatable {
 /// Why a call to a member has no answer.
 package struct CallFailure: Error, Sendable, Equatable, CustomStringConvertible {
     package var description: String
-    package init(_ description: String) { self.description = description }
+    /// The member may still be working on the request.
+    package var isTimeout: Bool
+
+    package init(_ description: String, isTimeout: Bool = false) {
+        (self.description, self.isTimeout) = (description, isTimeout)
+    }
 }
 
 /// How the filter and the watch over source addresses reach the other members.

@@ -23,8 +23,7 @@ struct StragglerTests {
             case .look, .decided: break
             case .promise, .store:
                 if seen.withLock({ $0.insert(octets).inserted }) {
-                    all.cluster.clock.advance(by: Agreement.stragglerPatience)
-                    throw CallFailure("no answer in time")
+                    throw CallFailure("no answer in time", isTimeout: true)
                 }
                 repeats.count.add(1, ordering: .relaxed)
             }
@@ -43,6 +42,24 @@ struct StragglerTests {
         #expect(await all.take(by: 0) == 0)
         let count = repeats.count.load(ordering: .relaxed)
         #expect((count > 0) == isNeeded)
+    }
+
+    @Test("a member that refuses is not asked again while the proposal waits for a slow one")
+    func refusal() async throws {
+        let all = try await Assembly(3)
+        _ = slowDown(2, of: all)
+        let requests = Mutex<[[UInt8]]>([])
+        all.cluster[1].answer(Agreement.call) { octets, _ async throws(CallFailure) in
+            guard let request = VoterRequest(octets: octets) else { throw CallFailure("no answer") }
+            switch request {
+            case .look, .decided: return (try? await all[1].answer(request))?.octets ?? []
+            case .promise, .store:
+                requests.withLock { $0.append(octets) }
+                throw CallFailure("the disk is full")
+            }
+        }
+        #expect(await all.take(by: 0) == 0)
+        #expect(requests.withLock { !$0.isEmpty && Set($0).count == $0.count })
     }
 
     @Test("it can win a ballot of its own")

@@ -3,6 +3,7 @@ import QueueEngine
 import Synchronization
 import TestSupport
 import Testing
+import Timers
 
 @testable import Agreement
 
@@ -43,6 +44,16 @@ struct UpkeepTests {
         await all[0].step()
         #expect(isShown.withLock { $0 } == [false])
         #expect(all[2].known("x").value == [0])
+    }
+
+    @Test("the news of a table that a member lacks starts its next step", .timeLimit(.minutes(5)))
+    func unknownDecision() async throws {
+        let all = try await Assembly(3)
+        all.connect(0, 1)
+        #expect(await all.take(by: 0) == 0)
+        _ = try await all[2].answer(.decided(try #require(all[0].latest).stamp))
+        var hasWaited = false
+        #expect(await all[2].changes.wait { exchange(&hasWaited, with: true) })
     }
 
     @Test("a member that has promised a later ballot still causes a vote")

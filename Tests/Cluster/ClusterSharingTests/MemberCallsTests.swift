@@ -48,6 +48,18 @@ struct MemberCallsTests {
             try await two.call("greet", on: two.ownMember.id, [], timeout: .seconds(600)) == [0x6E, 0x32])
     }
 
+    @Test("only a call that has used up its time fails as a timeout")
+    func timeout() async {
+        let unknown = await #expect(throws: CallFailure.self) {
+            try await one.call("other", on: two.ownMember.id, [], timeout: .seconds(600))
+        }
+        one.connect(to: two, age: .seconds(1))
+        let late = await #expect(throws: CallFailure.self) {
+            try await one.call("greet", on: two.ownMember.id, [], timeout: .milliseconds(20))
+        }
+        #expect(unknown?.isTimeout == false && late?.isTimeout == true)
+    }
+
     @Test("a witness is no member to the services, and its calls fail until they are allowed")
     func witness() async {
         var roster = two.currentRoster

@@ -85,7 +85,7 @@ extension CopyTests {
         for (time, keepsTerm) in [(CopyCall.holderTimeout, true), (CopyCall.slowHolderTimeout, false)] {
             cluster[2].answer(CopyCall.write) { [clock = cluster.clock] _, _ async throws(CallFailure) in
                 clock.advance(by: time)
-                throw CallFailure("no answer")
+                throw CallFailure("no answer", isTimeout: true)
             }
             _ = await owner.service.step(toHolder: holder.id)
             #expect(owner.service.hasHolder(Self.id) == keepsTerm)

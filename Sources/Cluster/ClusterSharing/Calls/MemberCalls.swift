@@ -70,7 +70,8 @@ final class MemberCalls: Sendable {
         if let outcome = await Timeout.run(within: rest, { await outcomes.first { _ in true } }) {
             return try outcome.get()
         }
-        throw Task.isCancelled ? .cancelled : CallFailure("no answer within \(timeout.wholeMilliseconds) ms")
+        guard !Task.isCancelled else { throw .cancelled }
+        throw CallFailure("no answer within \(timeout.wholeMilliseconds) ms", isTimeout: true)
     }
 
     /// An urgent call does not wait, because its caller already limits the number of such calls.

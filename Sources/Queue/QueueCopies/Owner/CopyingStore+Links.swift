@@ -156,9 +156,7 @@ extension CopyingStore {
         defer { if context.uptime() - sentAt > CopyCall.clientWait { feed(.wasSlow, index) } }
         do { return try await context.cluster.call(name, on: holder, request.octets, timeout: timeout) } catch
         {
-            // The clock of the timeout is finer than `uptime`.
-            let hasTimedOut = context.uptime() - sentAt > timeout * 0.9
-            throw hasTimedOut && context.member(holder)?.isAlive == true ? SlowHolder() : error
+            throw error.isTimeout && context.member(holder)?.isAlive == true ? SlowHolder() : error
         }
     }
 
