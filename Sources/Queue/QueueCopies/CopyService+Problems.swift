@@ -82,13 +82,17 @@ extension CopyService {
                         "start the members that are down; if several are lost for good, see runbooks/copies.md"
                 ).alerting(.waitingMail, about: [context.name(of: holder)])
             }
+            let remedy =
+                context.member(holder)?.isAlive == true
+                ? "that member is running: look for a slow or failed disk with `chappe status` there"
+                : aloneAt != nil
+                    ? "start that member, or repair its store or the link"
+                    : "start that member or most of the others, or repair their stores or the link"
             let advice =
                 aloneAt.map {
-                    "start that member, or repair its store or the link; otherwise this node delivers the mail within "
+                    "\(remedy); otherwise this node delivers the mail within "
                         + Int(max(0, $0.milliseconds - now.milliseconds) / 60_000 + 1).counted("minute")
-                }
-                ?? "start that member or most of the others, or repair their stores or the link; "
-                + "if several are lost for good, see runbooks/copies.md"
+                } ?? "\(remedy); if several members are lost for good, see runbooks/copies.md"
             return NodeStatus.Problem(.degraded, what, advice: advice).alerting(
                 .waitingMail, about: [context.name(of: holder)])
         }

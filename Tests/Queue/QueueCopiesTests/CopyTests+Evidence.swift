@@ -292,6 +292,18 @@ extension CopyTests {
             } == !isFinished)
     }
 
+    @Test("status advises to start a holder only if it is down")
+    func waitingAdvice() async throws {
+        try await acceptAndCopy()
+        for index in 1...2 { cluster.setAlive(false, member: index) }
+        cluster.clock.advance(by: .seconds(6))
+        await work(owner)
+        var advice: String { owner.service.problems.first { $0.what.contains("waits") }?.advice ?? "" }
+        #expect(advice.hasPrefix("start that member"))
+        cluster.setAlive(true, member: 2)
+        #expect(advice.contains("slow or failed disk") && !advice.contains("start"))
+    }
+
     @Test("status warns while mail is refused for lack of a holder")
     func refusalWarning() async throws {
         owner.wanted.withLock { $0 = .require }
