@@ -58,11 +58,14 @@ def test_status_names_a_slow_disk_and_the_member_that_gets_no_vote_because_of_it
         slow.await_problem("the disk is slow")
         for node in first, new:
             node.await_problem(f"{new.name} does not vote yet")
+        refused = first.run("can-stop")
+        assert refused.returncode == 2 and f"wait for the vote of {new.name}" in refused.stdout
     finally:
         slow.slow_disk(0)
     world.await_votes([first, slow, new])
     for node in first, slow, new:
         node.must("await", "healthy")
+    wait_for(lambda: first.run("can-stop").returncode == 0, "the consent of can-stop")
 
 
 def test_a_node_whose_disk_has_hung_accepts_nothing_of_a_tenant_that_was_suspended_meanwhile(world):

@@ -1,5 +1,5 @@
 package import AdminProtocol
-import ClusterInterface
+package import ClusterInterface
 import MailValues
 import Synchronization
 
@@ -28,7 +28,7 @@ extension Agreement {
     }
 
     /// Empty before the first table, which waits for the upgrade of all members.
-    private var membersWithoutVote: [MemberIdentity] {
+    package var membersWithoutVote: [MemberIdentity] {
         guard seams.isConfirmed(), let membership, let voters = latest?.fullVoters else { return [] }
         // Only this node knows that a restore has made it a new voter.
         let own = ownRecord?.voter

@@ -57,4 +57,11 @@ struct RemainingVotersTests {
         voters.sick = [Self.n3]
         #expect(voters.finding?.advice?.hasPrefix("first repair the store of n3") == true)
     }
+
+    @Test("a new member counts only once it votes")
+    func newMember() {
+        var voters = healthy
+        voters.withoutVote = [Self.n3]
+        #expect(voters.finding?.advice?.hasPrefix("first wait for the vote of n3") == true)
+    }
 }

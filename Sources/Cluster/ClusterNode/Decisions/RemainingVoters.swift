@@ -7,6 +7,8 @@ struct RemainingVoters {
     var others: [MemberIdentity]
     /// A voter whose store cannot write has no vote.
     var sick: Set<NodeID> = []
+    /// Members that the others have not made voters yet.
+    var withoutVote: Set<NodeID> = []
     /// Whom each voter reaches directly, by its name. For one that has not said it, this node's view counts.
     var reach: [String: Set<NodeID>] = [:]
     /// Whom each voter reaches on a detour, by its name.
@@ -31,7 +33,7 @@ struct RemainingVoters {
     /// Nil if the others keep a majority. Two members have no majority to lose.
     var finding: Checkup.Finding? {
         let living = Set(others.filter(\.isAlive).map(\.id))
-        let able = Set(others.map(\.id)).subtracting(sick)
+        let able = Set(others.map(\.id)).subtracting(sick).subtracting(withoutVote)
         let groups = others.filter { $0.isAlive && able.contains($0.id) }.map {
             reach[$0.name, default: living].intersection(able).count
         }
@@ -50,6 +52,9 @@ struct RemainingVoters {
         return names { !$0.isAlive && !$0.isUnlinked }.map { "first start, replace or evict \($0)" }
             ?? names { sick.contains($0.id) }.map {
                 "first repair the store of \($0); see `chappe status` there"
+            }
+            ?? names { withoutVote.contains($0.id) }.map {
+                "first wait for the vote of \($0); if that takes long, see `chappe status` on each member"
             }
             ?? Self.linkAdvice
     }

@@ -3,7 +3,7 @@ import ClusterInterface
 import ClusterSharing
 import GossipTransport
 import HostSystem
-import MailValues
+package import MailValues
 import Membership
 import NodeConfiguration
 
@@ -177,8 +177,8 @@ extension ClusterService {
         return findings
     }
 
-    /// Checks whether stopping this node would leave mail without a copy, or no node to accept mail.
-    package func examineStop(queued: Int, copied: Int = 0) async -> [Checkup.Finding] {
+    /// Checks whether stopping this node would leave mail without a copy, no node to accept mail, or no majority.
+    package func examineStop(queued: Int, copied: Int, withoutVote: Set<NodeID>) async -> [Checkup.Finding] {
         var findings: [Checkup.Finding] = []
         let obstacle = await leaveObstacle()
         findings.append(
@@ -206,7 +206,8 @@ extension ClusterService {
             running > 0
                 ? .init(.ok, "\(running.counted("other member is", "other members are")) running")
                 : .init(.critical, "no other member is available to accept mail", advice: "`chappe members`"))
-        let voters = await remainingVoters()
+        var voters = await remainingVoters()
+        voters.withoutVote = withoutVote
         let split = voters.leaveObstacle.map { Checkup.Finding(.critical, $0.message, advice: $0.advice) }
         return findings + [split, voters.finding].compactMap { $0 }
     }

@@ -1,4 +1,6 @@
 import AdminProtocol
+import Agreement
+import ClusterInterface
 import ClusterNode
 import ClusterSharing
 import Delivery
@@ -23,7 +25,8 @@ extension RelayNode {
             .ok,
             MemberRow.text(ofSolePools: pools, at: "this node")
                 + "; unless an address floats, that mail waits while the node is stopped")
-        return await cluster.examineStop(queued: queued, copied: queued - uncopied)
+        let withoutVote = Set(agreement.membersWithoutVote.map(\.id))
+        return await cluster.examineStop(queued: queued, copied: queued - uncopied, withoutVote: withoutVote)
             + (pools.isEmpty ? [] : [warning])
     }
 }
