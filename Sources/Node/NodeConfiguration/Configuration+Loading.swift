@@ -126,9 +126,10 @@ extension YamlError {
             let list = names.map { "`\($0)`" }.joined(separator: ", ")
             let first = Place(context.mark)
             let place = names.first.flatMap { RepeatedKey.place(of: $0, after: first, in: yaml) } ?? first
+            let remedy = names.first.flatMap(SyntaxRemedy.find(forKey:)) ?? "merge them into one"
             return ConfigurationProblem(
                 .error, line: place.line, column: place.column,
-                "\(list) appears twice in the same section, first at \(first.line):\(first.column); merge them into one"
+                "\(list) appears twice in the same section, first at \(first.line):\(first.column); \(remedy)"
             )
         case .reader(let text, _, _, _): return problem(nil, "not YAML: \(text)")
         default: return problem(nil, "not YAML: \(self)")

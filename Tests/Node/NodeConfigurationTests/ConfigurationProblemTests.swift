@@ -58,6 +58,13 @@ struct ConfigurationProblemTests {
                 "9:26: error: `relay.networks` expects a network such as 10.0.0.0/8 or 2001:db8::/32, not `10.1.2.3/8`; did you mean `10.0.0.0/8`?"
             ),
             Case(
+                "limits: {sessions: 1,000,000}\n",
+                "8:22: error: `000` appears twice in the same section, first at 8:22; if it is part of a number, leave out the commas"
+            ),
+            Case(
+                "limits: {sessions: 20,000}\n",
+                "8:23: error: unknown setting `limits.000`; if it is part of a number, leave out the commas"),
+            Case(
                 "user: a\nuser: b\n",
                 "9:1: error: `user` appears twice in the same section, first at 8:1; merge them into one"),
             Case(

@@ -64,6 +64,11 @@ enum TabIndent {
 
 /// Proposes the YAML form of values that are often written as in Postfix, or on one line.
 enum SyntaxRemedy {
+    /// Inside braces, YAML reads `a: 1,000` as `a: 1` and the key `000`.
+    static func find(forKey name: String) -> String? {
+        name.wholeMatch(of: #/\d{3}\w*/#) == nil ? nil : "if it is part of a number, leave out the commas"
+    }
+
     static func find(on number: Int, in text: String) -> String? {
         let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
         guard lines.indices.contains(number - 1), lines[number - 1].utf8.count <= 1_000 else { return nil }

@@ -157,8 +157,9 @@ final class Section {
     func finish() {
         for (name, entry) in entries where !known.contains(name) {
             let meant = NearestName.of(name, in: known).map { "; did you mean `\($0)`?" } ?? ""
-            let letter = LookalikeLetter.first(in: name).map { "; \($0.advice)" } ?? ""
-            problems.error(at: entry.key.place, "unknown setting \(display(name))\(meant)\(letter)")
+            let remedy = LookalikeLetter.first(in: name)?.advice ?? SyntaxRemedy.find(forKey: name)
+            let end = remedy.map { "; \($0)" } ?? ""
+            problems.error(at: entry.key.place, "unknown setting \(display(name))\(meant)\(end)")
         }
     }
 
