@@ -27,6 +27,8 @@ package struct SourceSettings: Sendable, Equatable {
     package var domains: [Domain] = []
     /// Each domain costs a query to each list in each interval, and lists limit the queries.
     package var domainsMost = 1024
+    /// How many domains `limitDomains` has removed.
+    private var unwatchedCount = 0
     package var interval = Duration.seconds(300)
     /// A listing begins or ends only if a second answer after this time agrees.
     package var confirmAfter = Duration.seconds(3)
@@ -43,6 +45,19 @@ package struct SourceSettings: Sendable, Equatable {
     package init() {}
 
     package var isEmpty: Bool { addresses.isEmpty && domains.isEmpty }
+
+    package mutating func limitDomains() {
+        unwatchedCount = max(domains.count - domainsMost, 0)
+        domains.removeLast(unwatchedCount)
+    }
+
+    /// Nil until the domains exceed nine tenths of their limit.
+    package var domainShortage: String? {
+        guard 10 * domains.count > 9 * domainsMost else { return nil }
+        let effect =
+            unwatchedCount > 0 ? "only the first \(domainsMost) are" : "at most \(domainsMost) can be"
+        return "\(domains.count + unwatchedCount) domains, and \(effect) watched"
+    }
 
     /// The node of each floating address.
     package var floating: [IPAddress: Domain] { addresses.compactMapValues { $0.isFloating ? $0.node : nil } }

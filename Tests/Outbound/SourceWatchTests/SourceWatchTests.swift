@@ -29,6 +29,20 @@ struct SourceWatchTests {
         #expect(row.listings.map { [$0.text, $0.removal] } == [["spam? seen", "https://bl.example/remove"]])
     }
 
+    @Test(
+        "status warns before the limit of watched domains, and beyond it",
+        arguments: [
+            (9, nil), (10, "10 domains, and at most 10 can be"),
+            (12, "12 domains, and only the first 10 are"),
+        ])
+    func domainLimit(count: Int, warning: String?) {
+        let fixture = WatchFixture {
+            ($0.domains, $0.domainsMost) = ((0..<count).map { Domain("d\($0).example") }, 10)
+            $0.limitDomains()
+        }
+        #expect(fixture.problems().first == warning.map { "degraded: `outbound` names \($0) watched" })
+    }
+
     @Test("a single wrong answer changes nothing")
     func glitch() async {
         let fixture = WatchFixture()

@@ -127,12 +127,10 @@ package struct OutboundConfiguration: Sendable {
             let domain = Domain(pattern.drop { $0 == "." })
             if known.insert(domain).inserted { sources.domains.append(domain) }
         }
-        let (count, limit) = (sources.domains.count, sources.domainsMost)
-        guard 10 * count > 9 * limit else { return }
-        let effect = count > limit ? "only the first \(limit) are" : "at most \(limit) can be"
-        section.warning(
-            "domains", "and the pools name \(count) domains, and \(effect) watched; raise `domain-limit`")
-        sources.domains.removeLast(max(count - limit, 0))
+        sources.limitDomains()
+        if let shortage = sources.domainShortage {
+            section.warning("domains", "and the pools name \(shortage); raise `domain-limit`")
+        }
     }
 
     private mutating func chooseLists(_ section: Section, known: ListConfiguration) {

@@ -7,7 +7,9 @@ import Synchronization
 extension SourceWatch {
     /// What `chappe status` and `chappe doctor` report.
     package var problems: [NodeStatus.Problem] {
-        let (lists, problems) = state.withLock { ($0.settings.lists, $0.poolProblems + $0.addressProblems) }
+        let (lists, problems) = state.withLock {
+            ($0.settings.lists, $0.poolProblems + $0.addressProblems + $0.limitProblems)
+        }
         let failing = lists.compactMap { list in
             lastRound(in: list)?.record.problem.map { (name: list.name, why: $0) }
         }
@@ -22,6 +24,15 @@ extension SourceWatch {
 }
 
 extension SourceWatch.State {
+    fileprivate var limitProblems: [NodeStatus.Problem] {
+        guard let shortage = settings.domainShortage else { return [] }
+        return [
+            .init(
+                .degraded, "`outbound` names \(shortage)", advice: "raise `outbound.watch.domain-limit`",
+                isAdvisory: true)
+        ]
+    }
+
     fileprivate var poolProblems: [NodeStatus.Problem] {
         let advice =
             "see `chappe ip ls`; add an address to the pool, or run `chappe ip resume ADDRESS --force`"
