@@ -10,6 +10,7 @@ package struct Cores: Sendable, Equatable {
     /// With this many, DNS lookups get all their sockets too.
     private static let filesAdvisedEach = 512
 
+    package static let one = Cores(online: 1) { _ in "" }
     package static let usable = offered.withinLimits(read: ControlGroups.read)
 
     /// The value of `CHAPPE_CORES`, or else the lowest of the CPU affinity and the quotas of the cgroups.

@@ -56,25 +56,46 @@ struct MemoryBound {
         let enough = ((allowed >> 30 + 1)...).first {
             MemoryBound(configuration, limit: MemoryLimit(octets: $0 << 30), cores: cores).octets <= $0 << 30
         }
+        let saving = largestSaving.flatMap { $0.octets >= octets - allowed ? ", or \($0.advice)" : nil } ?? ""
         return [
             NodeStatus.Problem(
                 .degraded,
                 "the node may need \(octets >> 20 + 1) MiB of memory under load, but its limit is \(allowed >> 20) MiB",
-                advice:
-                    "raise the memory limit to \(enough ?? 0) GiB, or allow fewer CPUs, and restart the node",
+                advice: "raise the memory limit to \(enough ?? 0) GiB\(saving); then restart the node",
                 isAdvisory: true)
         ]
+    }
+
+    /// The change that lowers the bound most: one setting back to its default, or a single CPU.
+    private var largestSaving: (octets: Int, advice: String)? {
+        func saving(cores: Cores, _ change: (inout Configuration) -> Void = { _ in }) -> Int {
+            var smaller = configuration
+            change(&smaller)
+            return octets - MemoryBound(smaller, limit: limit, cores: cores).octets
+        }
+        let settings: [(name: String, reset: (inout Configuration) -> Void)] = [
+            ("limits.sessions", { $0.intake.sessionsTotal = nil }),
+            ("limits.octets-in-flight", { $0.intake.octetsInFlight = nil }),
+            ("queue.ledger-size", { $0.queue.ledgerOctets = nil }),
+            ("queue.content-buffer", { $0.queue.contentBufferOctets = nil }),
+        ]
+        let savings = settings.map { (saving(cores: cores, $0.reset), "lower `\($0.name)`") }
+        return (savings + [(saving(cores: .one), "allow fewer CPUs")]).max { $0.0 < $1.0 }
     }
 
     /// For the log at the start.
     var warnings: [String] {
         let intake = configuration.intake
-        func values(_ limit: MemoryLimit) -> String {
+        func values(_ limit: MemoryLimit) -> [String] {
             let buffer = NodePlan.store(configuration.queue, memory: limit).contentBufferOctets
-            return "`limits.sessions` is \(intake.sessions(within: limit)), `limits.octets-in-flight` "
-                + "\(intake.octetsInFlight(within: limit) >> 20)MiB and `queue.content-buffer` \(buffer >> 20)MiB"
+            return [
+                "`limits.sessions` is \(intake.sessions(within: limit))",
+                "`limits.octets-in-flight` is \(intake.octetsInFlight(within: limit) >> 20)MiB",
+                "`queue.content-buffer` is \(buffer >> 20)MiB",
+            ]
         }
-        let cut = values(limit) == values(.none) ? [] : ["because of the memory limit, " + values(limit)]
+        let shrunk = values(limit).filter { !values(.none).contains($0) }
+        let cut = shrunk.isEmpty ? [] : ["because of the memory limit, " + shrunk.joined(separator: ", ")]
         return cut + problems.map { "\($0.what); \($0.advice ?? "")" }
     }
 }

@@ -1,3 +1,4 @@
+import AdminProtocol
 import ConfigurationSupport
 import Testing
 
@@ -5,10 +6,11 @@ import Testing
 @testable import RelayNode
 
 @Suite("MemoryBound") struct MemoryBoundTests {
-    private func bound(mebibytes: Int?, _ settings: String = "") throws -> MemoryBound {
+    private func bound(mebibytes: Int?, cores: Int = 4, _ settings: String = "") throws -> MemoryBound {
         MemoryBound(
             try ConfigurationFixture.parse(ConfigurationFixture.text("filter: {mode: on}\n" + settings)),
-            limit: MemoryLimit(octets: mebibytes.map { $0 << 20 }), cores: try #require(Cores(stated: "4")))
+            limit: MemoryLimit(octets: mebibytes.map { $0 << 20 }),
+            cores: try #require(Cores(stated: "\(cores)")))
     }
 
     @Test(
@@ -24,6 +26,24 @@ import Testing
         #expect(lines.first?.contains("`limits.sessions` is 2500") == true)
         #expect(lines.last?.contains("to 1 GiB") == true)
         #expect(try bound(mebibytes: 4096).warnings.isEmpty)
+    }
+
+    @Test("the start does not name a value that the operator has set")
+    func ownValue() throws {
+        let line = try #require(try bound(mebibytes: 512, "limits: {sessions: 20000}").warnings.first)
+        #expect(line.contains("`limits.octets-in-flight` is") && !line.contains("sessions"))
+    }
+
+    @Test(
+        "the advice names a smaller setting or fewer CPUs only if that is enough",
+        arguments: [
+            (4096, 4, "limits: {sessions: 1000000}", ", or lower `limits.sessions`"),
+            (4096, 4, "queue: {ledger-size: 1TiB}", ", or lower `queue.ledger-size`"),
+            (4096, 1024, "", ", or allow fewer CPUs"), (512, 4, "", ""),
+        ])
+    func advice(mebibytes: Int, cores: Int, settings: String, saving: String) throws {
+        let advice = try bound(mebibytes: mebibytes, cores: cores, settings).problems.first?.advice
+        #expect(advice?.hasSuffix(" GiB\(saving); then restart the node") == true)
     }
 
     @Test("the bound includes a scan's copy of the history's three write buffers")
