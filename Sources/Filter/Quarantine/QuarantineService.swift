@@ -31,7 +31,6 @@ package final class QuarantineService: Service {
 
     static let defaultSender = "quarantine-digest"
     private static let tickInterval = Duration.seconds(5)
-    private static let fullShownFor = Duration.seconds(3600)
 
     let local: LocalQuarantine
     let cluster: any ClusterAccess
@@ -74,6 +73,8 @@ package final class QuarantineService: Service {
                         ? nil : local.clock())
             }
         }
+        // If it is still full, the next sweep notices that.
+        if !settings.hasLimits(of: local.settings) { state.withLock { $0.lastFull = nil } }
         local.settings = settings
         hasReplyAddress.store(given.digest.from != nil, ordering: .releasing)
         configured.request()
@@ -97,31 +98,7 @@ package final class QuarantineService: Service {
         }
     }
 
-    private var wasFullLately: Bool {
-        state.withLock { $0.lastFull }.map { local.clock() - $0 < Self.fullShownFor } ?? false
-    }
-
-    /// In a full quarantine, it is that of the tenants whose mail is deleted.
-    package var reach: NodeStatus.Reach {
-        let (ids, tenants) = (local.dispatcher.quarantined.keys, local.dispatcher.quarantineTenants)
-        let payers = wasFullLately ? state.withLock { $0.payers } : []
-        let oldest =
-            (payers.isEmpty ? nil : ids.lazy.filter { payers.contains(tenants[$0]) }.min()) ?? ids.min()
-        return NodeStatus.Reach(oldest.map { local.clock() - $0.time }, setting: local.settings.retention)
-    }
-
-    package var problems: [NodeStatus.Problem] {
-        guard wasFullLately else { return digestProblems }
-        let (reach, digest) = (reach, local.settings.digest)
-        let missesDigest = !digest.recipients.isEmpty && .seconds(reach.seconds ?? 0) < digest.interval
-        let full = NodeStatus.Problem(
-            .degraded,
-            "the quarantine was full in the last hour, and keeps mail for \(reach.shortfall)"
-                + (missesDigest ? "; it deletes mail before a digest lists it" : ""),
-            advice: "in `filter.quarantine`, raise `size` and `messages` or lower `retention`",
-            isAdvisory: true)
-        return digestProblems + [full]
-    }
+    package var problems: [NodeStatus.Problem] { digestProblems + roomProblems }
 
     /// Why the node must not queue mail now, such as after an eviction.
     var obstacle: String? { state.withLock { $0.bar }?.why }

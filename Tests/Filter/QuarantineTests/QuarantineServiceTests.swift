@@ -105,6 +105,37 @@ struct QuarantineServiceTests {
         #expect(site.nodes[0].problems.allSatisfy { $0.what.hasSuffix(warning) })
     }
 
+    @Test("a warning names the limit before it deletes mail", arguments: ["size", "messages"])
+    func earlyWarning(limit: String) async throws {
+        let site = try QuarantineFixture {
+            if limit == "size" { $0.sizeOctets = 4 } else { $0.messageCount = 4 }
+        }
+        for subject in ["a", "b", "c"] {
+            #expect(site.nodes[0].problems.isEmpty)
+            site.add(subject)
+            site.cluster.clock.advance(by: .seconds(60))
+        }
+        let problem = try #require(site.nodes[0].problems.first)
+        #expect(
+            problem.what.hasSuffix("will keep mail for 4 minutes instead of 14 days") && problem.alert == nil)
+        #expect(problem.advice?.contains("raise `\(limit)`") == true)
+        site.cluster.clock.advance(by: .seconds(11 * 86_400))
+        #expect(site.nodes[0].roomProblems.isEmpty)
+    }
+
+    @Test("a full quarantine raises an alert, which ends when the limit is raised")
+    func raisedLimit() async throws {
+        let site = try QuarantineFixture { $0.messageCount = 2 }
+        for subject in ["a", "b", "c"] { site.add(subject) }
+        await site.nodes[0].sweep()
+        var settings = site.nodes[0].local.settings
+        site.nodes[0].adopt(settings)
+        #expect(site.nodes[0].problems.first?.alert != nil)
+        settings.messageCount = 100
+        site.nodes[0].adopt(settings)
+        #expect(site.nodes[0].problems.isEmpty)
+    }
+
     @Test(
         "a full quarantine deletes the mail of the tenant that uses most of the limit",
         arguments: [false, true])
