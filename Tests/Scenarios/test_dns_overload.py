@@ -19,6 +19,8 @@ SO_TIMESTAMP = 29  # socket(7)
 class DistantResolver:
     def __init__(self, zone):
         self.zone, self.delay, self.dead, self.dropped_at = zone, 0, None, []
+        # Only queries with this text are delayed.
+        self.distant, self.delayed = b"", set()
         self.socket = socket.socket(type=socket.SOCK_DGRAM)
         self.socket.setsockopt(socket.SOL_SOCKET, SO_TIMESTAMP, 1)
         self.socket.bind((HOST, 5353))
@@ -28,7 +30,9 @@ class DistantResolver:
         while True:
             query, [(_, _, arrival)], _, peer = self.socket.recvmsg(4096, 64)
             if b"-dead" not in query and (not self.dead or tinydns.name(self.dead) not in query.lower()):
-                threading.Timer(self.delay, self.socket.sendto, (tinydns.answer(query, self.zone), peer)).start()
+                is_distant = self.distant in query.lower()
+                self.delayed.update([query[12:].lower()] * is_distant)
+                threading.Timer(self.delay * is_distant, self.socket.sendto, (tinydns.answer(query, self.zone), peer)).start()
             else:
                 seconds, microseconds = struct.unpack("ll", arrival)
                 self.dropped_at.append(seconds + microseconds / 1e6)
@@ -102,6 +106,28 @@ def test_a_mailing_to_dead_domains_costs_other_mail_no_check_and_no_attempt(worl
     outgoing, incoming = node.send("carl@remote.example", "anna@demo.example", source=HOST), node.send()
     world.remote.wait(outgoing)
     assert "spf=pass" in str(wait_for(lambda: node.events(id=incoming.id, kind="reception"), "the reception"))
+
+
+def test_the_slow_lookups_of_one_tenant_do_not_delay_other_mail(world):
+    resolver = DistantResolver(world.dns)
+    node = world.node(f'dns: {{forward: ["{HOST}:5353"], lookups: 16}}')
+    add_customer(node)
+    wait_for(lambda: {row["state"] for row in node.json("lists", "ls")["lists"]} <= {"healthy", "off"}, "the tests of the lists")
+    resolver.distant, resolver.delay, resolver.delayed = b"slow", 0.8, set()
+    bodies = ["\n".join(f"https://slow{number}-{link}.example/" for link in range(19)) for number in range(16)]
+    with ThreadPoolExecutor(len(bodies)) as pool:
+        burst = [pool.submit(submit, node, body=body) for body in bodies]
+        try:
+            node.await_problem("the DNS resolver is overloaded")
+            before = len(resolver.delayed)
+            other = node.send(body="See https://quick.example/")
+            meanwhile = len(resolver.delayed) - before
+        finally:
+            resolver.delay = 0
+    assert other.accepted and all(each.result().accepted for each in burst)
+    assert meanwhile < (len(resolver.delayed) - before) / 2
+    reception = wait_for(lambda: node.events(id=other.id, kind="reception"), "the reception")[0]
+    assert "spf=pass" in str(reception) and "list." not in str(reception.get("not_checked"))
 
 
 def test_a_refused_proposal_does_not_shorten_the_wait_for_the_forwarder(world):

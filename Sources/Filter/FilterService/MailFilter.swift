@@ -31,8 +31,6 @@ package struct Assessment: Sendable {
 package final class MailFilter: Service {
     /// `chappe status` reports DNS trouble after this many messages in a row without SPF and DMARC results.
     static let dnsFailuresReported = 20
-    /// After this time a message waits for a slow server, not for this node, and no longer counts as querying.
-    static let queryingLongest = Duration.seconds(1)
 
     let parts: [any FilterPart]
     /// The parts before this index find the same for all owners of a message.
@@ -49,7 +47,7 @@ package final class MailFilter: Service {
     let campaigns: CampaignPart
     let environment: FilterEnvironment
     private let senders: SenderPart
-    private let querying: Slots
+    private let querying: QueryTurns
     let parsing = ParsingRoom()
     private let adopted = Mutex<FilterPlan?>(nil)
 
@@ -66,7 +64,7 @@ package final class MailFilter: Service {
 
     init(_ environment: FilterEnvironment, parts: [any FilterPart], senders: SenderPart) {
         self.environment = environment
-        querying = Slots(environment.queryingMost)
+        querying = QueryTurns(environment.queryingMost)
         (learning, campaigns) = (LearningPart(environment), CampaignPart(environment))
         history = HistoryPart(environment, learning: learning)
         reports = ReportPart(environment, learning: learning)
@@ -224,8 +222,8 @@ package final class MailFilter: Service {
         }
         guard !jobs.isEmpty else { return sender }
         let start = ContinuousClock.now
-        let answers = await querying.with(
-            waitingAtMost: min(limit / 2, DNSOverload.timeLeft), holdingAtMost: Self.queryingLongest,
+        let answers = await querying.run(
+            for: message.context.tenant, waitingAtMost: min(limit / 2, DNSOverload.timeLeft),
             isPaused: environment.resolverHasBacklog
         ) {
             await Timeout.run(jobs, within: limit - min(.now - start, limit / 2))

@@ -2,7 +2,7 @@
 ///
 /// A lookup starts in the prompt tier, and moves to the slow tier after `patience`. If the slow tier is full,
 /// new names of bulk jobs wait. Other new names have a reserve, and names that have resolved before always pass.
-/// Names that failed recently have their own tier.
+/// Names that failed recently have their own tier. `PreferredLookups` wait apart, and take turns with the others.
 struct LookupGate<ID: Hashable & Sendable>: Sendable {
     /// What is known of a name.
     enum History: Int, Sendable, CaseIterable {
@@ -26,8 +26,9 @@ struct LookupGate<ID: Hashable & Sendable>: Sendable {
     private(set) var promptCount = 0
     private(set) var slowCount = 0
     private(set) var failingCount = 0
-    private var queues = History.allCases.map { _ in FIFO<ID>() }
-    private var lastStarted = History.unknown
+    /// Two for each `History`. The first is for preferred lookups.
+    private var queues = (0..<2 * History.allCases.count).map { _ in FIFO<ID>() }
+    private var lastStarted = Self.queue(.unknown, false)
     /// While queries are being lost, the prompt tier is divided by this.
     var throttle = 1
 
@@ -37,20 +38,27 @@ struct LookupGate<ID: Hashable & Sendable>: Sendable {
     var runningCount: Int { promptCount + slowCount + failingCount }
 
     /// More lookups wait than can run, not counting those that wait behind dead names.
-    var hasBacklog: Bool { waiting(.proven) + (hasManyDead ? 0 : waiting(.unknown)) > promptMost }
+    var hasBacklog: Bool {
+        let (proven, unknown) = (
+            waiting(.proven, true) + waiting(.proven, false),
+            waiting(.unknown, true) + waiting(.unknown, false)
+        )
+        return proven + (hasManyDead ? 0 : unknown) > promptMost
+    }
 
     /// Lookups that no check needs yet must leave half of the places free.
     var hasSpareRoom: Bool { promptCount + slowCount < promptMost / 2 }
 
     private var promptMost: Int { max(1, limits.promptLookups / throttle) }
 
-    mutating func request(_ id: ID, history: History) -> Admission {
-        if mayRun(history) && waiting(history) == 0 { return .run(occupy(history)) }
-        // Each kind has a share of the wait queue too: a crowd of the dead must not fill it.
+    mutating func request(_ id: ID, history: History, isPreferred: Bool = false) -> Admission {
+        if mayRun(history) && waiting(history, isPreferred) == 0 { return .run(occupy(history)) }
+        let count = History.allCases.reduce(0) { $0 + waiting($1, isPreferred) }
+        // Dead names must leave half of the waiting room to the proven ones.
         let isShareFull =
-            history != .proven && waitingCount - waiting(.proven) >= limits.waitingLookups / 2
-        guard waitingCount < limits.waitingLookups, !isShareFull else { return .refuse }
-        queues[history.rawValue].append(id)
+            history != .proven && count - waiting(.proven, isPreferred) >= limits.waitingLookups / 2
+        guard count < limits.waitingLookups, !isShareFull else { return .refuse }
+        queues[Self.queue(history, isPreferred)].append(id)
         return .wait
     }
 
@@ -72,9 +80,11 @@ struct LookupGate<ID: Hashable & Sendable>: Sendable {
             promptCount >= 0 && slowCount >= 0 && failingCount >= 0, "a lookup was released twice")
     }
 
-    /// A look-up that waits has waited long enough: always the one that has waited longest of its kind.
+    /// A waiting lookup has timed out. It is always the oldest of its queue.
     mutating func gaveUp(_ id: ID, history: History) {
-        if queues[history.rawValue].first == id { _ = queues[history.rawValue].popFirst() }
+        for queue in [Self.queue(history, true), Self.queue(history, false)] where queues[queue].first == id {
+            _ = queues[queue].popFirst()
+        }
     }
 
     /// The next look-up that may run and its place. Ask again until it is nil.
@@ -83,12 +93,14 @@ struct LookupGate<ID: Hashable & Sendable>: Sendable {
     /// names are dead, proven ones go first and then the latest unknown one: some get a good answer instead of all
     /// a late one.
     mutating func next() -> (id: ID, place: Place)? {
-        let first = hasManyDead ? 0 : lastStarted.rawValue + 1
+        // Preferred lookups never get two turns in a row while others wait.
+        let first = hasManyDead && lastStarted != Self.queue(.proven, true) ? 0 : lastStarted + 1
         for step in queues.indices {
-            guard let history = History(rawValue: (first + step) % queues.count), mayRun(history),
-                let id = take(history)
+            let queue = (first + step) % queues.count
+            guard !queues[queue].isEmpty, let history = History(rawValue: queue / 2), mayRun(history),
+                let id = take(from: queue, history)
             else { continue }
-            lastStarted = history
+            lastStarted = queue
             return (id, occupy(history))
         }
         return nil
@@ -105,11 +117,17 @@ struct LookupGate<ID: Hashable & Sendable>: Sendable {
         }
     }
 
-    private func waiting(_ history: History) -> Int { queues[history.rawValue].count }
+    private static func queue(_ history: History, _ isPreferred: Bool) -> Int {
+        2 * history.rawValue + (isPreferred ? 0 : 1)
+    }
 
-    private mutating func take(_ history: History) -> ID? {
+    private func waiting(_ history: History, _ isPreferred: Bool) -> Int {
+        queues[Self.queue(history, isPreferred)].count
+    }
+
+    private mutating func take(from queue: Int, _ history: History) -> ID? {
         let takesLatest = hasManyDead && (history == .unknown || history == .bulk)
-        return takesLatest ? queues[history.rawValue].popLast() : queues[history.rawValue].popFirst()
+        return takesLatest ? queues[queue].popLast() : queues[queue].popFirst()
     }
 
     private mutating func occupy(_ history: History) -> Place {

@@ -178,7 +178,7 @@ final class ResolverCore: Sendable {
         var flight = Flight(
             number: state.flightNumber, history: history, deadline: now + limits.timeout, isOfList: isOfList,
             zone: NameGroup.zone(of: key.name), phase: .waiting, waiters: waiter.map { [$0] } ?? [])
-        let admission = state.gate.request(key, history: history)
+        let admission = state.gate.request(key, history: history, isPreferred: PreferredLookups.areCurrent)
         load.with { $0.asked(mustWait: history != .failing && admission != .run(.prompt), now: now) }
         switch admission {
         case .refuse:

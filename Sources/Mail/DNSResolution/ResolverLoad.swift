@@ -3,7 +3,7 @@ import Synchronization
 /// What `chappe status` reports about the resolver.
 package enum ResolverCondition: Sendable {
     case working
-    /// DNS has lately answered only a part of the queries in time.
+    /// DNS has lately answered only a part of the queries in time, or checks have timed out in the queue.
     case overloaded
     /// No query gets an answer, not even in zones that worked.
     case down
@@ -76,7 +76,7 @@ struct ResolverLoad: Sendable {
     /// Zones that once worked and have stalled since the last answer of any zone.
     private var silentZones: Set<Int> = []
     private var probes: (first: Instant, last: Instant)?
-    private var lastAnswer, lastPromptAnswer, lastBurst, lastQueue, firstLoss, lastLoss: Instant?
+    private var lastAnswer, lastPromptAnswer, lastBurst, lastQueue, firstLoss, lastLoss, lastRepeat: Instant?
 
     init(burstLookups: Int, now: Instant) { (self.burstLookups, start) = (burstLookups, now) }
 
@@ -119,6 +119,9 @@ struct ResolverLoad: Sendable {
         if stalled.count >= needed, isRecent(lastBurst, now) { noteLoss(at: now) }
     }
 
+    /// A check must be repeated because of the overload.
+    mutating func repeatedCheck(now: Instant) { lastRepeat = now }
+
     /// The running lookups are limited to one in this many. libunbound repeats each lost query several times.
     ///
     /// - Parameter hasManySlow: Those repeats alone are a heavy load.
@@ -132,7 +135,7 @@ struct ResolverLoad: Sendable {
     func isOverloaded(now: Instant) -> Bool { isRecent(lastQueue, now) || losesQueries(now: now) }
 
     func condition(now: Instant) -> ResolverCondition {
-        if losesQueries(now: now), isUp(now: now) { return .overloaded }
+        if losesQueries(now: now) || isRecent(lastRepeat, now), isUp(now: now) { return .overloaded }
         return now - (probes?.first ?? now) < Self.silenceReported ? .working : .down
     }
 

@@ -141,7 +141,12 @@ package final class UnboundResolver: DNSResolver {
 
     package func skippedLookup() {
         guard isOverloaded, DNSOverload.report() else { return }
+        countOverloadedLookup()
+    }
+
+    private func countOverloadedLookup() {
         overloadedCount.add(1, ordering: .relaxed)
+        load.with { $0.repeatedCheck(now: .now) }
     }
 
     private typealias Share = (core: ResolverCore, keys: [(index: Int, key: LookupKey)])
@@ -195,7 +200,7 @@ package final class UnboundResolver: DNSResolver {
         case .failure(let error):
             guard outcome.isFromOverload, DNSOverload.report() else { throw explained(error) }
             // A busy node also retries a single refusal, which usually comes from a broken zone.
-            if isOverloaded { overloadedCount.add(1, ordering: .relaxed) }
+            if isOverloaded { countOverloadedLookup() }
             throw .overloaded
         }
     }

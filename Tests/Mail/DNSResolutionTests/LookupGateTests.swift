@@ -107,6 +107,23 @@ import Testing
         #expect(gate.next() == nil)
     }
 
+    @Test(
+        "preferred lookups take turns with a backlog, also if that has filled the waiting room",
+        arguments: [false, true])
+    func preferred(hasManyDead: Bool) {
+        var gate = LookupGate<Int>(limits: Self.limits)
+        if hasManyDead { _ = (gate.request(99, history: .unknown), gate.slowed(.prompt)) }
+        for id in 0..<10 { _ = gate.request(id, history: .proven) }
+        #expect(gate.request(10, history: .proven) == .refuse)
+        for id in 20..<26 { #expect(gate.request(id, history: .proven, isPreferred: true) == .wait) }
+        #expect(gate.request(26, history: .proven, isPreferred: true) == .refuse)
+        gate.gaveUp(20, history: .proven)
+        for id in [21, 4, 22, 5] {
+            gate.finished(.prompt)
+            #expect(gate.next()?.id == id)
+        }
+    }
+
     @Test("whoever came first goes first, whatever comes and goes")
     func order() {
         var queue = FIFO<Int>()

@@ -37,6 +37,14 @@ import Testing
         #expect(quiet.condition(now: at(10)) == .working)
     }
 
+    @Test("a repeated check counts as an overload, also if no query is lost")
+    func repeatedCheck() {
+        var busy = load(stalled: [])
+        busy.repeatedCheck(now: at(1))
+        #expect(busy.condition(now: at(2)) == .overloaded && !busy.losesQueries(now: at(2)))
+        #expect(busy.condition(now: at(1) + ResolverLoad.memory) == .working)
+    }
+
     @Test("queries count as lost only if several working zones stall in a burst")
     func loss() {
         #expect(load(stalled: [1, 2, 3]).losesQueries(now: at(2)))
