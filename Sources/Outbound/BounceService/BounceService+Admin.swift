@@ -108,6 +108,12 @@ extension BounceService {
                     .unavailable, "the node is still fetching the suppression list", advice: "try again")
             }
             try checkFormerOwners(of: Self.address(text).of(tenant))
+            if let tenant, try stamp(of: Self.address(text), tenant: tenant) != nil {
+                throw AdminProblem(
+                    .notFound,
+                    "\(text) is not on the list of \(tenant), but the provider's own list suppresses it",
+                    advice: "the provider sees the entry without --tenant")
+            }
             throw AdminProblem(.notFound, "\(text) is not on the suppression list")
         }
         return SuppressionRow(entry)
@@ -180,7 +186,7 @@ extension BounceService {
         guard outcome.droppedCount == 0 else {
             throw AdminProblem(
                 .refused, "the suppression list is full at \(list.count) entries",
-                advice: "raise `bounces.entries` on all nodes, and repeat the command")
+                advice: "\(Self.adviceIfFull); then repeat the command")
         }
         if reason == .removed { try addresses.forEach(checkFormerOwners) }
         return answer

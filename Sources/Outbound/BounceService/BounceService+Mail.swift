@@ -47,7 +47,7 @@ extension BounceService: BounceHandler, BounceObserver {
     }
 
     /// Of the provider's list, only the entries that an operator has added apply to a tenant.
-    private func stamp(of address: ListAddress, tenant: String?) throws(StoreError) -> Suppression.Stamp? {
+    func stamp(of address: ListAddress, tenant: String?) throws(StoreError) -> Suppression.Stamp? {
         let own = try list.stamp(of: address.of(tenant)).flatMap {
             $0.applies(at: context.expiry().now) && !isOfEarlierTenant(tenant, at: $0.changedAt) ? $0 : nil
         }

@@ -31,6 +31,8 @@ package final class BounceService: Service {
     private static let comparisonInterval = Duration.seconds(5)
     private static let restPerComparison = 4
     private static let fullShownFor = Duration.seconds(3600)
+    static let adviceIfFull =
+        "raise `bounces.entries` on all nodes, or erase removed tenants, whose entries still count"
 
     /// A verified report says that a recipient does not exist, or has complained.
     package struct Objection: Sendable {
@@ -127,7 +129,7 @@ package final class BounceService: Service {
         return [
             .init(
                 .degraded, "the suppression list was full in the last hour, and new entries were dropped",
-                advice: "raise `bounces.entries` on all nodes")
+                advice: Self.adviceIfFull)
         ]
     }
 
