@@ -11,6 +11,7 @@ from test_mail_orders import send
 from test_mailings import CARL, SHOP, add_customer
 from test_outgoing import SECRET
 from test_tenant_views import customer
+from test_webhooks_and_usage import Endpoint
 
 
 def inject(node):
@@ -152,3 +153,19 @@ def test_a_hold_returns_with_its_backup_and_a_later_release_stays(world):
         node.must("store", "restore", backup, "--yes")
         assert "audit" not in node.start().must("queue", "show", released.id)
     assert "lawsuit" in node.must("queue", "show", deleted.id)
+
+
+def test_the_waiting_events_of_a_webhook_that_is_newer_than_the_backup_stay_until_its_import(world):
+    node = world.node()
+    add_customer(node)
+    backup = back_up(node)
+    endpoint = Endpoint(world, node)
+    endpoint.is_down = True
+    sent = send(node, "acme")
+    wait_for(lambda: node.metric("chappe_webhook_events_waiting") == 2, "both events")
+    node.stop()
+    node.must("store", "restore", backup, "--yes")
+    endpoint.is_down = False
+    node.start(ready=False).await_problem("2 events wait for the webhook acme/shop (this node may lack the webhook)")
+    node.must("customers", "import", "-", input=node.must("customers", "export", "--replaced", "--secrets"))
+    wait_for(lambda: endpoint.messages("accepted") == endpoint.messages("delivered") == {sent.id}, "the events")

@@ -29,8 +29,15 @@ final class Outbox: Sendable {
         var running: [[UInt64]] = []
         /// Another member has taken these over. They leave before the next request.
         var discarded: Set<UInt64> = []
+        /// The mean size of an event. Those that leave are taken to have that size.
+        var octetsEach = 0.0
 
         var total: Int { running.reduce(count) { $0 + $1.count } }
+
+        mutating func grow(by added: Int, octets: Int) {
+            octetsEach = (octetsEach * Double(total) + Double(octets)) / Double(total + added)
+            count += added
+        }
     }
 
     static let eventsPerRequest = 200
@@ -65,12 +72,17 @@ final class Outbox: Sendable {
             taken[queue, default: []].formUnion(numbers)
             highest = numbers.reduce(highest, max)
         }
-        store.readRecords(under: root + Self.eventPrefix) { key, _ in
+        var sizes: [Queue: Int] = [:]
+        store.readRecords(under: root + Self.eventPrefix) { key, value in
             let (queue, number) = (queue(key, Self.eventPrefix), UInt64(bigEndian: key.suffix(8)))
+            sizes[queue, default: 0] += value.count
             guard taken[queue]?.contains(number) != true else { return }
             found[queue, default: Waiting()].events.append(number)
             found[queue]?.count += 1
             highest = max(highest, number)
+        }
+        for (queue, waiting) in found {
+            found[queue]?.octetsEach = Double(sizes[queue] ?? 0) / Double(waiting.total)
         }
         (self.store, self.root) = (store, root)
         let start = max(highest, UInt64(clamping: now.milliseconds) << 16)
@@ -102,6 +114,14 @@ final class Outbox: Sendable {
         waiting.withLock { Dictionary($0.map { ($0.key.webhook, $0.value.total) }, uniquingKeysWith: +) }
     }
 
+    /// About the size of a webhook's events.
+    func octets(for webhook: String) -> Int {
+        let queues = [Queue(webhook: webhook), Queue(webhook: webhook, isAside: true)]
+        return waiting.withLock { all in
+            queues.reduce(0) { $0 + (all[$1].map { Int($0.octetsEach * Double($0.total)) } ?? 0) }
+        }
+    }
+
     /// Without the requests that `beginFirst` has taken.
     func count(in queue: Queue) -> Int { waiting.withLock { $0[queue]?.count ?? 0 } }
 
@@ -114,7 +134,7 @@ final class Outbox: Sendable {
         return addition(notes) { all in
             for queue in queues {
                 all[queue, default: Waiting()].events.append(number)
-                all[queue]?.count += 1
+                all[queue]?.grow(by: 1, octets: event.count)
             }
         }
     }
@@ -128,7 +148,7 @@ final class Outbox: Sendable {
         return addition(notes + Self.notes(ofRequest: numbers, in: queue, exists: true)) { all in
             guard !numbers.isEmpty else { return }
             all[queue, default: Waiting()].requests.append(numbers)
-            all[queue]?.count += numbers.count
+            all[queue]?.grow(by: numbers.count, octets: events.reduce(0) { $0 + $1.count })
         }
     }
 
@@ -194,6 +214,16 @@ final class Outbox: Sendable {
         return events
     }
 
+    /// Whether the first request has an event for a webhook that was created after `current`. Reads on the caller's thread.
+    func firstIsNewer(than current: Webhook?, in queue: Queue) throws(StoreError) -> Bool {
+        for number in firstNumbers(in: queue) {
+            guard let octets = try note(Self.key(queue.webhook, number)) else { continue }
+            guard let mark = current?.mark else { return true }
+            if mark.lexicographicallyPrecedes(octets.prefix(mark.count)) { return true }
+        }
+        return false
+    }
+
     func firstNumbers(in queue: Queue) -> [UInt64] { change(queue) { $0.requests.first ?? [] } }
 
     func removeFirst(in queue: Queue) { removeNotes(ofRequest: takeFirst(in: queue), in: queue) }
@@ -250,7 +280,12 @@ final class Outbox: Sendable {
 
     /// Moves it to the end of the webhook's queue for refused events.
     func setFirstAside(in queue: Queue) {
-        append(takeFirst(in: queue), to: Queue(webhook: queue.webhook, isAside: true))
+        let (octetsEach, request) = (change(queue) { $0.octetsEach }, takeFirst(in: queue))
+        guard !request.isEmpty else { return }
+        change(Queue(webhook: queue.webhook, isAside: true)) {
+            $0.requests.append(request)
+            $0.grow(by: request.count, octets: Int(octetsEach) * request.count)
+        }
     }
 
     private func takeFirst(in queue: Queue) -> [UInt64] {
@@ -258,14 +293,6 @@ final class Outbox: Sendable {
             let numbers = waiting.requests.popFirst() ?? []
             waiting.count -= numbers.count
             return numbers
-        }
-    }
-
-    private func append(_ request: [UInt64], to queue: Queue) {
-        guard !request.isEmpty else { return }
-        change(queue) {
-            $0.requests.append(request)
-            $0.count += request.count
         }
     }
 

@@ -83,10 +83,9 @@ extension WebhookService {
     ) -> (numbers: [UInt64], events: [[UInt8]])? {
         guard outbox.count(in: queue) >= Outbox.eventsPerRequest || !outbox.firstNumbers(in: queue).isEmpty,
             !Task.isCancelled,
-            !isLeaving.load(ordering: .relaxed), directory.webhook(queue.webhook) == webhook,
-            let first = try? outbox.first(
-                in: queue, for: webhook, octetsMost: terms(of: webhook).octetsMost()),
-            case let events = first.filter({ !$0.isEmpty }), !events.isEmpty,
+            !isLeaving.load(ordering: .relaxed),
+            let first = try? firstRequest(in: queue, of: outbox, octetsMost: { terms(of: $0).octetsMost() }),
+            first.webhook == webhook, case let events = first.events.filter({ !$0.isEmpty }), !events.isEmpty,
             shares.withLock({ $0.take(for: webhook.tenant) })
         else { return nil }
         return (outbox.beginFirst(in: queue), events)

@@ -4,6 +4,7 @@ import DNSRecords
 import HTTPClient
 import HostSystem
 import MailValues
+import QueueEngine
 import Services
 import Synchronization
 import Telemetry
@@ -96,8 +97,14 @@ extension WebhookService {
     func attempt(_ queue: Outbox.Queue, isRetry: Bool = false) async -> Outcome {
         dropExcess(in: queue)
         do {
-            let (webhook, waiting) = (directory.webhook(queue.webhook), outbox.count(in: queue))
-            let first = try outbox.first(in: queue, for: webhook, octetsMost: terms(of: webhook).octetsMost())
+            let waiting = outbox.count(in: queue)
+            let request = try firstRequest(in: queue, of: outbox) { terms(of: $0).octetsMost() }
+            guard let (webhook, first) = request else {
+                progress.withLock {
+                    $0[queue, default: Progress()].failure = "this node may lack the webhook"
+                }
+                return .failed
+            }
             let events = first.filter { !$0.isEmpty }
             if isLeaving.load(ordering: .relaxed), !events.isEmpty {
                 try await pass(events, of: queue.webhook)
@@ -118,6 +125,19 @@ extension WebhookService {
             while dropFirst(in: queue, for: .age, if: isOld) {}
             return .failed
         }
+    }
+
+    /// The webhook, and the events of its first request as `Outbox.first` returns them.
+    ///
+    /// Nil if the events are for a webhook that this node lacks and may still get. They must not be removed.
+    func firstRequest(
+        in queue: Outbox.Queue, of outbox: Outbox, octetsMost: (Webhook?) -> Int
+    ) throws(StoreError) -> (webhook: Webhook?, events: [[UInt8]])? {
+        // † The doubt comes first, because the arrival of the webhook ends it.
+        let (mayLack, webhook) = (mayLackWebhooks(()), directory.webhook(queue.webhook))
+        let events = try outbox.first(in: queue, for: webhook, octetsMost: octetsMost(webhook))
+        if mayLack, events.contains([]), try outbox.firstIsNewer(than: webhook, in: queue) { return nil }
+        return (webhook, events)
     }
 
     /// Returns false if the request was split or set aside, and the next one can follow at once.

@@ -47,6 +47,8 @@ package final class WebhookService: Service, LedgerWatcher {
 
     private static let (progressCall, adoptCall) = ("webhooks/progress", "webhooks/adopt")
 
+    /// True while the node may lack customers, such as after a restore. Events for an unknown webhook then wait.
+    package let mayLackWebhooks = Hook<Void, Bool> { false }
     let outbox: Outbox
     let context: ServiceContext
     let directory: CustomerDirectory
@@ -154,6 +156,15 @@ package final class WebhookService: Service, LedgerWatcher {
         of present: any QueueStore, in restored: any QueueStore
     ) async throws(StoreError) {
         try await Outbox.merge(present, into: restored)
+    }
+
+    /// About the disk space that the tenant's waiting events take.
+    package func waitingOctets(ofTenant tenant: String) -> Int {
+        outbox.isEmpty ? 0 : directory.webhooks(of: tenant).reduce(0) { $0 + outbox.octets(for: $1.key) }
+    }
+
+    package var tenantsWithWaitingEvents: Set<String> {
+        Set(outbox.queues.map { String($0.webhook.prefix { $0 != "/" }) }).subtracting([""])
     }
 
     // MARK: Leaving

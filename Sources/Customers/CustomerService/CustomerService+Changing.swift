@@ -273,11 +273,11 @@ extension CustomerService {
         _ changes: [PreparedChange], by author: ChangeAuthor, reason: String
     ) async throws(AdminProblem) -> (LogPosition, [ChangeOutcome]) {
         let configured = configured.withLock { $0 }
-        let older = olderMembers
+        let (older, replaced) = (olderMembers, log.stored.replaced)
         let (position, (outcomes, records)) = try await log.append(by: author.name, reason: reason) {
             [directory] number, now in
             var draft = ChangeDraft(directory, configured, by: author, number: number, at: now)
-            draft.olderMembers = older
+            (draft.olderMembers, draft.replaced) = (older, replaced)
             var outcomes: [ChangeOutcome] = []
             for change in changes {
                 do throws(AdminProblem) {

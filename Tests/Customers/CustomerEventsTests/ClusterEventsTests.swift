@@ -33,14 +33,16 @@ struct ClusterEventsTests {
         site.set(.webhook, "w", ["url": .text("https://hooks.example/"), "secret": .text(secret)])
     }
 
-    private func start(_ index: Int, _ store: MemoryQueue = MemoryQueue()) -> Member {
+    private func start(
+        _ index: Int, _ store: MemoryQueue = MemoryQueue(), customers: CustomerFixture? = nil
+    ) -> Member {
         cluster.clock.advance(by: .seconds(1))
         cluster.setAlive(true, member: index)
         let clock: @Sendable () -> Timestamp = { [cluster] in cluster.clock.now }
         let context = ServiceContext(
             store: store, cluster: cluster[index], events: EventCollector(), clock: clock)
         let webhooks = WebhookService(
-            context, site.directory, resolver: ZoneResolver(), eventsMost: 1_000_000
+            context, (customers ?? site).directory, resolver: ZoneResolver(), eventsMost: 1_000_000
         ) { _, _ in
             WebAnswer(status: 503, mediaType: "", body: [])
         }
@@ -86,6 +88,20 @@ struct ClusterEventsTests {
         await lose(0, to: second)
         await lose(1, to: third)
         #expect(try third.count == 5 && request(of: third) == tried)
+    }
+
+    @Test("a holder that may lack the webhook keeps the copy until it has the webhook")
+    func holderWithoutWebhook() async throws {
+        let earlier = CustomerFixture()
+        earlier.set(.tenant, "other", [:])
+        let (first, second) = (start(0), start(1, customers: earlier))
+        second.webhooks.mayLackWebhooks.set { true }
+        try await record(3, on: first)
+        await lose(0, to: second)
+        #expect(second.count == 0)
+        let informed = start(1, second.store)
+        await lose(0, to: informed)
+        #expect(informed.count == 3)
     }
 
     @Test("a new copy has a request that the owner's disk has not written yet")

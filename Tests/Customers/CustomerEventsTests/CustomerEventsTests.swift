@@ -157,6 +157,36 @@ struct CustomerEventsTests {
         #expect(try service.outbox.first(in: queue, for: later, octetsMost: 1) == [[]])
     }
 
+    @Test(
+        "while the node may lack customers, only the events of an unknown or a newer webhook wait",
+        arguments: [("acme/late", 0, true), ("acme/w", 1, true), ("acme/w", -1, false)])
+    func unknownWebhook(name: String, newerBy: Int, waits: Bool) async throws {
+        let created = try #require(site.directory.webhook("acme/w")).createdAt + .seconds(newerBy)
+        let key = Array("outbox/\(name)".utf8) + [0] + UInt64(1).bigEndianOctets
+        try await store.commit([
+            .note(key: key, value: UInt64(created.milliseconds).bigEndianOctets + reception())
+        ])
+        let (service, queue) = (webhooks(), Outbox.Queue(webhook: name))
+        service.mayLackWebhooks.set { true }
+        #expect(await service.attempt(queue) == (waits ? .failed : .done) && service.outbox.isEmpty == !waits)
+        service.mayLackWebhooks.set { false }
+        #expect(await service.attempt(queue) == .done && service.outbox.isEmpty && endpoint.calls.isEmpty)
+    }
+
+    @Test("the size of a tenant's waiting events is known, also after a restart and when they are set aside")
+    func waitingOctets() async throws {
+        let service = webhooks()
+        for _ in 0..<3 { try await record(service, ["subject": String(repeating: "x", count: 1000)]) }
+        let restarted = webhooks()
+        _ = try restarted.outbox.first(in: queue, for: site.directory.webhook("acme/w"), octetsMost: 1)
+        restarted.outbox.setFirstAside(in: queue)
+        for each in [service, restarted] {
+            #expect((3000..<4000).contains(each.waitingOctets(ofTenant: "acme")))
+            #expect(each.waitingOctets(ofTenant: "beta") == 0 && each.tenantsWithWaitingEvents == ["acme"])
+        }
+        #expect(await service.attempt(queue) == .done && service.waitingOctets(ofTenant: "acme") == 0)
+    }
+
     @Test("old events are dropped if the webhook still fails")
     func expiry() async throws {
         let service = webhooks()

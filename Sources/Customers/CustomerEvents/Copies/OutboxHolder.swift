@@ -139,12 +139,18 @@ package final class OutboxHolder: Service {
     private func takeOver(_ copy: Copy, only wanted: Range<UInt64> = 0 ..< .max, mayReturn: Bool) async throws
     {
         let outbox = Outbox(store, root: copy.root)
+        var isComplete = true
         for queue in outbox.queues {
-            let (webhook, known) = (webhooks.directory.webhook(queue.webhook), try taken(from: copy, queue))
+            let known = try taken(from: copy, queue)
             while outbox.count(in: queue) > 0 {
                 guard !isStopping.load(ordering: .relaxed) else { return }
-                let events = try outbox.first(
-                    in: queue, for: webhook, octetsMost: EndpointTerms.octetsPerRequest)
+                let request = try webhooks.firstRequest(in: queue, of: outbox) { _ in
+                    EndpointTerms.octetsPerRequest
+                }
+                guard let (webhook, events) = request else {
+                    isComplete = false
+                    break
+                }
                 let new = zip(outbox.firstNumbers(in: queue), events).filter {
                     wanted.contains($0) && !known.contains($0) && !$1.isEmpty
                 }
@@ -160,7 +166,7 @@ package final class OutboxHolder: Service {
                 outbox.removeFirst(in: queue)
             }
         }
-        if !mayReturn { try await drop(copy) }
+        if isComplete, !mayReturn { try await drop(copy) }
     }
 
     /// An event can be in two copies, and a crash can interrupt a take-over.

@@ -2,6 +2,7 @@ import AdminProtocol
 import ClusterInterface
 import ClusterNode
 import ClusterSharing
+import CustomerEvents
 import CustomerObjects
 import CustomerService
 import Delivery
@@ -49,6 +50,7 @@ extension RelayNode {
         cluster.sharing.wakeForMembers(comparison.wakeup)
         intake.bar.doubtRecipients { [weak self] in self?.mayLackKnowledge ?? true }
         removedDomains.mayLackDomains.set { [bar = intake.bar] in bar.isInDoubt }
+        customers.webhooks.mayLackWebhooks.set { [bar = intake.bar] in bar.isInDoubt }
         let watch = NodeJob { [self] in
             await customers.service.log.storeIsNew()
             comparison.wakeup.request()

@@ -83,7 +83,9 @@ extension RelayNode {
         }
         addCustomerServices(context)
         addFigureServices(context)
-        let shares = QueueShareService(dispatcher: dispatcher, store: store, directory: customers.directory)
+        let shares = QueueShareService(
+            dispatcher: dispatcher, store: store, directory: customers.directory, webhooks: customers.webhooks
+        )
         shares.add(to: context.metrics)
         intake.queueRefusal.set { shares.refusal(of: $0) }
         services.add(shares, stops: .afterSessions)
