@@ -26,6 +26,7 @@ package final class SpoolPickup: Sendable {
     private struct State {
         var delays: [String: Delay] = [:]
         var notes: [String] = []
+        var waitingCount = 0
         /// The files that `take` has found, if none of them needs another look.
         var settled: Set<String>?
     }
@@ -43,6 +44,9 @@ package final class SpoolPickup: Sendable {
 
     /// What `chappe status` says about the spool.
     package var notes: [String] { state.withLock { $0.notes } }
+
+    /// The messages that the last `take` has left in the spool.
+    package var waitingCount: Int { state.withLock { $0.waitingCount } }
 
     /// If the last `take` has left nothing to do, waits without a timer until the spool changes.
     package func waitForWork(in spool: Spool) async {
@@ -98,7 +102,9 @@ package final class SpoolPickup: Sendable {
         if refused > 0 {
             notes.append("refused messages from sendmail are kept in \(spool.folder.path) (\(refused))")
         }
-        state.withLock { [delays, notes] in $0 = State(delays: delays, notes: notes, settled: settled) }
+        state.withLock { [delays, notes, waiting] in
+            $0 = State(delays: delays, notes: notes, waitingCount: waiting.count, settled: settled)
+        }
         return results
     }
 

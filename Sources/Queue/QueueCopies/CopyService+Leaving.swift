@@ -33,24 +33,6 @@ extension CopyService {
         }
     }
 
-    package var stopFindings: [Checkup.Finding] {
-        holder.holdings.filter { context.member($0.owner)?.isAlive != true }.map {
-            let name = $0.isTakenOver ? nil : context.member($0.owner)?.name
-            return .init(
-                .critical, lastCopies($0),
-                advice: name.map(Self.advice(forAbsent:)) ?? "try again in a minute")
-        }
-    }
-
-    private func name(of holding: CopyHolder.Holding) -> String {
-        context.member(holding.owner)?.name ?? "a former member"
-    }
-
-    private func lastCopies(_ holding: CopyHolder.Holding) -> String {
-        "\(context.cluster.ownMember.name) may have the last \(holding.count == 1 ? "copy" : "copies") of \(holding.count.counted("message")) of "
-            + "\(name(of: holding)), which is not running"
-    }
-
     /// Has the owners copy their mail to other members. Returns nil when this node may leave, or else what it waits for.
     package func passCopiesOn() async -> String? {
         // † A term that outlasts the leave needs a verdict, and the members that remain may have no majority.

@@ -58,6 +58,13 @@ struct RemainingVotersTests {
         #expect(voters.finding?.advice?.hasPrefix("first repair the store of n3") == true)
     }
 
+    @Test("a drained member counts as stopped")
+    func drained() {
+        var voters = healthy
+        voters.drained = [Self.n2]
+        #expect(voters.finding?.advice?.hasSuffix("`chappe undrain` on n2") == true)
+    }
+
     @Test("a new member counts only once it votes")
     func newMember() {
         var voters = healthy

@@ -228,14 +228,44 @@ extension CopyTests {
         #expect(held == [0, 0, 1])
     }
 
+    @Test("a holder must not stop while a running owner does not renew its term")
+    func stopBesideSilentOwner() async throws {
+        try await acceptAndCopy()
+        cluster.clock.advance(by: TakeOverTerms.callIntervalLongest + Freshness.tolerance + .seconds(1))
+        #expect(holder.service.stopFindings(drained: []).first?.what.contains("has not confirmed") == true)
+        for _ in 0..<2 { await work(owner) }
+        #expect(holder.service.stopFindings(drained: []).isEmpty)
+    }
+
+    @Test("void copies allow a stop only while their owner confirms its mail and has no other holder")
+    func stopWithVoidCopies() async throws {
+        try await voidTerm()
+        _ = await owner.service.step(toHolder: holder.id)
+        #expect(holder.service.stopFindings(drained: []).first?.what.contains("has not confirmed") == true)
+        let now = cluster.clock.now
+        var voids = VoidCopies(confirmedAt: now)
+        #expect(!voids.areSpare(now: now))
+        voids.canBeReplaced = false
+        #expect(voids.areSpare(now: now) && !voids.areSpare(now: now + .seconds(6)))
+    }
+
+    @Test("an owner and its holder must not stop together, and a third member does not matter")
+    func stopBesideDrainedMember() async throws {
+        try await acceptAndCopy()
+        for (node, other) in [(owner, holder), (holder, owner)] {
+            #expect(node.service.stopFindings(drained: [other.id]).map(\.severity) == [.critical])
+            #expect(node.service.stopFindings(drained: [nodes[1].id]).isEmpty)
+        }
+    }
+
     @Test("the copies of a dead member prevent a leave and a stop, and become held mail with --keep-queue")
     func leavingWithDeadOwner() async throws {
         try await acceptAndCopy()
-        #expect(holder.service.stopFindings.isEmpty)
+        #expect(holder.service.stopFindings(drained: []).isEmpty)
         cluster.setAlive(false, member: 0)
         let problem = holder.service.leaveObstacle
         #expect(problem?.advice?.contains("chappe force-leave node1") == true)
-        #expect(holder.service.passingObstacle != nil && holder.service.stopFindings.count == 1)
+        #expect(holder.service.passingObstacle != nil && holder.service.stopFindings(drained: []).count == 1)
         try await holder.service.holdWaitingCopies()
         #expect(holds(at: holder) == ["take-over"] && holder.service.leaveObstacle == nil)
     }

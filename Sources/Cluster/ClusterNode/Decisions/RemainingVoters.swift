@@ -9,6 +9,8 @@ struct RemainingVoters {
     var sick: Set<NodeID> = []
     /// Members that the others have not made voters yet.
     var withoutVote: Set<NodeID> = []
+    /// A drained member may stop at the same time.
+    var drained: Set<NodeID> = []
     /// Whom each voter reaches directly, by its name. For one that has not said it, this node's view counts.
     var reach: [String: Set<NodeID>] = [:]
     /// Whom each voter reaches on a detour, by its name.
@@ -33,7 +35,7 @@ struct RemainingVoters {
     /// Nil if the others keep a majority. Two members have no majority to lose.
     var finding: Checkup.Finding? {
         let living = Set(others.filter(\.isAlive).map(\.id))
-        let able = Set(others.map(\.id)).subtracting(sick).subtracting(withoutVote)
+        let able = Set(others.map(\.id)).subtracting(sick.union(withoutVote).union(drained))
         let groups = others.filter { $0.isAlive && able.contains($0.id) }.map {
             reach[$0.name, default: living].intersection(able).count
         }
@@ -55,6 +57,9 @@ struct RemainingVoters {
             }
             ?? names { withoutVote.contains($0.id) }.map {
                 "first wait for the vote of \($0); if that takes long, see `chappe status` on each member"
+            }
+            ?? names { drained.contains($0.id) }.map {
+                "stop one member at a time, or run `chappe undrain` on \($0)"
             }
             ?? Self.linkAdvice
     }

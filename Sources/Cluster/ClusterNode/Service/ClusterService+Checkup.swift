@@ -4,7 +4,7 @@ import ClusterSharing
 import GossipTransport
 import HostSystem
 package import MailValues
-import Membership
+package import Membership
 import NodeConfiguration
 
 /// The cluster's problems and findings for `chappe status` and `chappe doctor`.
@@ -177,6 +177,15 @@ extension ClusterService {
         return findings
     }
 
+    package func others(in state: MemberState) async -> Set<NodeID> {
+        guard let member else { return [] }
+        var found: Set<NodeID> = []
+        for node in member.book.members where node != member.me {
+            if await member.driver.state(of: node) == state { found.insert(node) }
+        }
+        return found
+    }
+
     /// Checks whether stopping this node would leave mail without a copy, no node to accept mail, or no majority.
     package func examineStop(queued: Int, copied: Int, withoutVote: Set<NodeID>) async -> [Checkup.Finding] {
         var findings: [Checkup.Finding] = []
@@ -198,16 +207,16 @@ extension ClusterService {
         guard let member else {
             return findings + [.init(.critical, "no other node accepts mail", advice: "`chappe join-cmd`")]
         }
-        var running = 0
-        for node in member.book.members where node != member.me && !member.book.isWitness(node) {
-            if await member.driver.state(of: node) == .alive { running += 1 }
-        }
+        let refusing = await member.driver.all(MemberLoad.self).filter { !$0.value.isReady }.map(\.origin)
+        let running = await others(in: .alive).count { !member.book.isWitness($0) && !refusing.contains($0) }
         findings.append(
             running > 0
                 ? .init(.ok, "\(running.counted("other member is", "other members are")) running")
-                : .init(.critical, "no other member is available to accept mail", advice: "`chappe members`"))
+                : .init(
+                    .critical, "no other member is available to accept mail",
+                    advice: "`chappe members` shows which are down, drained or failing"))
         var voters = await remainingVoters()
-        voters.withoutVote = withoutVote
+        (voters.withoutVote, voters.drained) = (withoutVote, await others(in: .draining))
         let split = voters.leaveObstacle.map { Checkup.Finding(.critical, $0.message, advice: $0.advice) }
         return findings + [split, voters.finding].compactMap { $0 }
     }

@@ -1,32 +1,89 @@
-import AdminProtocol
+package import AdminProtocol
 import Agreement
 import ClusterInterface
 import ClusterNode
 import ClusterSharing
 import Delivery
+import EtcdService
+import LocalMail
+import MailValues
+import Membership
+import NodeConfiguration
 import QueueCopies
+import QueueEngine
+import SharedLimits
+import Synchronization
 
+/// `chappe can-stop`
 extension RelayNode {
     /// A busy node always has some copies on their way.
     private static let copyPatience = Duration.seconds(1)
 
-    /// Queued mail is an obstacle to a stop only if it has no copy.
-    func queueStopFindings() async -> [Checkup.Finding] {
-        var (queued, uncopied) = (0, 0)
+    package func canStop() async throws(AdminProblem) -> Checkup {
+        // † A take-over moves mail from the copies to the queue. In this order, none is missed.
+        let held = copies.stopFindings(drained: await cluster.others(in: .draining))
+        var (queued, uncopied, uncopiedInQuarantine) = (0, 0, 0)
         await NodeCatchUp.retry(within: Self.copyPatience) { _ in
             let counts = copies.counts
             queued = queuedMessages
-            // `copied` includes the quarantine, and `uncopied` lacks the mail with `copies: local`.
+            // Both counts include the quarantine, and `uncopied` lacks the mail with `copies: local`.
             uncopied = min(queued, max(counts.uncopied, storedMessages - counts.copied))
-            return uncopied == 0 || counts.copied + counts.uncopied == 0
+            uncopiedInQuarantine = counts.isOn ? max(0, counts.uncopied - queued) : 0
+            return uncopied + uncopiedInQuarantine == 0 || counts.copied + counts.uncopied == 0
         }
-        let pools = dispatcher.poolsOnlyHere
-        let warning = Checkup.Finding(
-            .ok,
-            MemberRow.text(ofSolePools: pools, at: "this node")
-                + "; unless an address floats, that mail waits while the node is stopped")
         let withoutVote = Set(agreement.membersWithoutVote.map(\.id))
-        return await cluster.examineStop(queued: queued, copied: queued - uncopied, withoutVote: withoutVote)
-            + (pools.isEmpty ? [] : [warning])
+        let own = await cluster.examineStop(
+            queued: queued, copied: queued - uncopied, withoutVote: withoutVote)
+        return Checkup(
+            own + held + quarantineFindings(uncopied: uncopiedInQuarantine) + stopNotes
+                + coordinator.ownEtcd.stopFindings)
+    }
+
+    /// A stop delays no delivery from the quarantine, so only a missing copy is an obstacle.
+    private func quarantineFindings(uncopied: Int) -> [Checkup.Finding] {
+        guard let count = quarantinedMessages else { return [] }
+        guard uncopied == 0 else {
+            return [
+                .init(
+                    .critical,
+                    "\(uncopied.counted("quarantined message has", "quarantined messages have")) no copy elsewhere",
+                    advice: "copies are made when a member can take them; see `chappe copies`")
+            ]
+        }
+        return [
+            .init(
+                .ok,
+                "\(count.counted("quarantined message is", "quarantined messages are")) kept on this node",
+                advice:
+                    "a release waits for its return or a take-over; before you remove it permanently, run `chappe leave`"
+            )
+        ]
+    }
+
+    /// What else waits during the stop. These are no obstacles, because no waiting would remove them.
+    private var stopNotes: [Checkup.Finding] {
+        var notes: [Checkup.Finding] = []
+        if case let pools = dispatcher.poolsOnlyHere, !pools.isEmpty {
+            let text = MemberRow.text(ofSolePools: pools, at: "this node")
+            notes.append(
+                .init(.ok, text + "; unless an address floats, that mail waits while the node is stopped"))
+        }
+        let configuration = inForce.withLock { $0.plan.configuration }
+        if configuration.copies == .require
+            || configuration.listeners.contains(where: { $0.copies == .require }),
+            cluster.sharing.livingOthers.count == 1
+        {
+            notes.append(.init(.ok, "while this node is stopped, mail with `copies: require` gets 451"))
+        }
+        if case let count = spoolPickup.waitingCount, count > 0 {
+            notes.append(
+                .init(
+                    .ok,
+                    "\(count.counted("message from sendmail waits", "messages from sendmail wait")) in the spool, without a copy",
+                    advice:
+                        "before you remove this node permanently, run `chappe undrain` and wait until `mailq` lists none"
+                ))
+        }
+        return notes
     }
 }

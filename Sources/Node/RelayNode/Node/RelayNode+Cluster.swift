@@ -139,13 +139,6 @@ extension RelayNode: ClusterBackend {
         let domains = await proofs + aliases + dns + inForce.withLock { $0.plan.configuration }.natFindings
         return await Checkup(findings + others + routes + domains + cluster.examine() + copyFindings())
     }
-
-    package func canStop() async throws(AdminProblem) -> Checkup {
-        Checkup(
-            await queueStopFindings()
-                + copies.stopFindings + quarantineStopFindings
-                + coordinator.ownEtcd.stopFindings)
-    }
 }
 
 extension OrderAnswer.Protection {

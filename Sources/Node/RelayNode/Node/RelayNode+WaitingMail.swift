@@ -19,7 +19,7 @@ extension RelayNode {
     private static let pickupInterval = Duration.seconds(1)
 
     var spoolService: NodeJob {
-        let pickup = SpoolPickup()
+        let pickup = spoolPickup
         return NodeJob { [self] in
             await withTaskExecutorPreference(DiskExecutor.shared) { await takeSpooledMail(pickup) }
         } status: {

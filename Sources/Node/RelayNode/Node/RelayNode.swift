@@ -22,6 +22,7 @@ import HostWatch
 import InjectService
 import Intake
 import LDAPClient
+import LocalMail
 import MailValues
 import MilterAndRspamd
 import NodeConfiguration
@@ -104,6 +105,7 @@ package final class RelayNode: Sendable {
     let quarantine: QuarantineService
     let dropped: DroppedMail
     let removedDomains: RemovedDomains
+    let spoolPickup = SpoolPickup()
     let bounces: BounceService
     let intake: IntakeFlow
     let injection: InjectService

@@ -8,8 +8,11 @@ struct CanStopCommand: ReportingCommand {
         commandName: "can-stop",
         abstract: "Check whether the node can stop now without risk to mail.",
         discussion: """
-            Exits 0 if each queued message has a copy and another member is up. In a cluster of three or more, \
-            the others must also keep a majority. Otherwise it prints the reasons and exits 2.
+            Exits 0 if each queued message has a copy and another member accepts mail. In a cluster of three or \
+            more, the others must also keep a majority. Otherwise it prints the reasons and exits 2.
+
+            It also refuses while quarantined mail waits for its copy. \
+            A drained member counts as stopped. The command takes no lock, so stop one member at a time.
             """)
 
     @OptionGroup var node: NodeOptions

@@ -18,20 +18,28 @@ extension CopyHolder {
         var isTimed: Bool
         /// The owner's time is over, and too few members have answered so far.
         var waitsForMembers: Bool
+        /// The owner has lately shown that it still has these messages.
+        var isConfirmed: Bool
     }
 
     /// A release counts for an eviction within this time.
     static let releaseTime = Duration.seconds(600)
 
     var holdings: [Holding] {
-        owners.map { owner in
-            let (term, current, void) = state.withLock {
-                ($0.pairs[owner]?.term, $0.count(of: owner), $0.voids[owner]?.places.count ?? 0)
+        let now = context.uptime()
+        return owners.map { owner in
+            let (term, current, void, areVoidsSpare) = state.withLock {
+                (
+                    $0.pairs[owner]?.term, $0.count(of: owner), $0.voids[owner]?.places.count ?? 0,
+                    $0.voids[owner]?.areSpare(now: now) == true
+                )
             }
             return Holding(
                 owner: owner, count: current + void, stale: void + (term?.isDoubtful == true ? current : 0),
                 isTakenOver: term?.isTakenOver == true && void == 0, isTimed: term?.isTimed == true,
-                waitsForMembers: term?.waitsForMembers(situation(of: owner), now: context.uptime()) == true)
+                waitsForMembers: term?.waitsForMembers(situation(of: owner), now: now) == true,
+                isConfirmed: (current == 0 || term?.isRenewed(now: now) == true)
+                    && (void == 0 || areVoidsSpare))
         }.filter { $0.count > 0 }
     }
 

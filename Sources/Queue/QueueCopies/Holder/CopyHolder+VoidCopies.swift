@@ -132,8 +132,12 @@ extension CopyHolder {
         }
         guard member.isAlive else { return await askMembers(about: page, of: owner, isLost: false) }
         guard let answer = await ask(owner, about: page.map(\.id)) else { return ([], []) }
-        state.withLock { $0.voids[owner]?.canBeReplaced = answer.hasHolder }
         let (needless, forgotten) = sort(page) { VoidCopies.fate(of: $0, $1, owner: answer) }
+        let confirmedAt = forgotten.isEmpty ? context.uptime() : .longAgo
+        state.withLock {
+            $0.voids[owner]?.canBeReplaced = answer.hasHolder
+            $0.voids[owner]?.confirmedAt = confirmedAt
+        }
         let rest = await askMembers(about: forgotten, of: owner, isLost: true)
         return (needless + rest.needless, rest.orphans)
     }

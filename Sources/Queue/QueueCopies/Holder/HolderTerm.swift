@@ -308,6 +308,11 @@ extension HolderTerm {
     var isTakenOver: Bool { freshness == nil }
     var isAsking: Bool { if case .asking = state { true } else { false } }
 
+    /// Whether the owner's running process keeps this term up. One that has started from an old store does not.
+    func isRenewed(now: Timestamp) -> Bool {
+        if case .holding(.current(let until)) = state { now <= until } else { false }
+    }
+
     /// Whether a take-over would now make the copies held mail.
     var isDoubtful: Bool {
         freshness == .behind || freshness == .interrupted && !record.hasObserver

@@ -25,6 +25,13 @@ struct VoidCopies {
     var orphanedSince: Timestamp?
     /// False if the owner has answered that no other member takes its copies.
     var canBeReplaced = true
+    /// When the owner last answered that it has the messages of a page. An answer without one of them resets it.
+    var confirmedAt = Timestamp.longAgo
+
+    /// Whether the copies stay only because their owner has no other holder.
+    func areSpare(now: Timestamp) -> Bool {
+        !canBeReplaced && now <= confirmedAt + Self.askInterval + CopyCall.holderTimeout
+    }
 
     /// The wait begins with the first call.
     mutating func hasWaited(now: Timestamp) -> Bool {
