@@ -65,8 +65,13 @@ def test_the_events_for_a_tenants_dead_webhooks_do_not_fill_the_disk(world):
 
     # Random addresses, because the store compresses the events.
     mail = (node.send([f"{secrets.token_hex(30)}@remote.example" for _ in range(100)], "anna@acme.example", source=HOST) for _ in range(500))
-    assert "for this customer" in next(sent for sent in mail if sent.code == 452).text
-    node.await_problem("the tenant acme has filled its share of the queue with webhook events")
+
+    def is_reported():
+        """The store can free some room after a refusal."""
+        assert "for this customer" in next(sent for sent in mail if sent.code == 452).text
+        return "the tenant acme has filled its share of the queue with webhook events" in node.run("status").stdout
+
+    wait_for(is_reported, "the full share")
     world.mailboxes.wait(node.send())
     for hook in hooks:
         node.must("webhook", "rm", hook["name"], "--tenant", "acme")
