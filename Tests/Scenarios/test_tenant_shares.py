@@ -56,7 +56,7 @@ def test_a_tenant_fills_only_its_own_shares(world):
 
 
 def test_the_events_for_a_tenants_dead_webhooks_do_not_fill_the_disk(world):
-    node = world.node("queue: {log-size: 4MiB, content-buffer: 4MiB}", start=False)
+    node = world.node(start=False)
     spaces.run("mount", "--mkdir", "-t", "tmpfs", "-o", "size=40m,mode=700", "tmpfs", node.data)
     world.cleanup.callback(spaces.run, "umount", "--lazy", node.data)
     dead = {"kind": "webhook", "tenant": "acme", "url": f"http://{HOST}:8080/", "internal": True, "secret": "whsec_" + "A" * 32}
