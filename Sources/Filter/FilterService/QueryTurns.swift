@@ -4,11 +4,11 @@ import Timers
 
 /// Lets a limited number of messages query DNS and scanners at once, so that a burst does not overload them.
 ///
-/// One customer's backlog must not delay the others. So a message passes it if its own customer has few messages here.
+/// One tenant's backlog must not delay the others. So a message skips the queue if its own tenant has few messages here.
 final class QueryTurns: Sendable {
     /// Counts the messages that wait or query, by their tenant.
     struct Census {
-        /// A tenant's message passes while another tenant has more than this many times as many.
+        /// A tenant is small if its count times this factor is below the largest tenant's count.
         static let lead = 4
 
         private let passingMost: Int
@@ -17,7 +17,7 @@ final class QueryTurns: Sendable {
 
         init(passingMost: Int) { self.passingMost = passingMost }
 
-        /// Returns whether the message passes. No more pass than the largest tenant has, so many small ones still wait.
+        /// Returns whether the message skips the queue. Only a limited number may, or many small tenants could overload DNS.
         mutating func enter(_ tenant: String?) -> Bool {
             counts[tenant, default: 0] += 1
             guard counts.count > 1, let largest = counts.values.max(),
@@ -49,7 +49,7 @@ final class QueryTurns: Sendable {
     /// Runs `body` after at most `wait`.
     ///
     /// - Parameter tenant: Nil stands for the provider's own mail.
-    /// - Parameter isPaused: The message goes on waiting while it is true, unless it passes.
+    /// - Parameter isPaused: While it is true, a message in the queue goes on waiting.
     func run<Value: Sendable>(
         for tenant: String?, waitingAtMost wait: Duration, isPaused: () -> Bool, _ body: () async -> Value
     ) async -> Value {

@@ -38,7 +38,7 @@ extension QuarantineService {
                     .node, about: ["quarantine"])
             ]
         }
-        // Below a half, a burst would mislead.
+        // While less than half is used, one burst could make the estimate far too short.
         guard used > 0.5, let oldest = sizes.keys.min() else { return [] }
         let expected = (local.clock() - oldest.time) / used
         guard expected < settings.retention else { return [] }

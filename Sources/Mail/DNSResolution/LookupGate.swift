@@ -93,7 +93,7 @@ struct LookupGate<ID: Hashable & Sendable>: Sendable {
     /// names are dead, proven ones go first and then the latest unknown one: some get a good answer instead of all
     /// a late one.
     mutating func next() -> (id: ID, place: Place)? {
-        // Preferred lookups never get two turns in a row while others wait.
+        // Also among dead names, the preferred proven lookups must leave every second turn to the others.
         let first = hasManyDead && lastStarted != Self.queue(.proven, true) ? 0 : lastStarted + 1
         for step in queues.indices {
             let queue = (first + step) % queues.count

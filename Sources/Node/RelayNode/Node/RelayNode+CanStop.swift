@@ -60,7 +60,7 @@ extension RelayNode {
         ]
     }
 
-    /// What else waits during the stop. These are no obstacles, because no waiting would remove them.
+    /// Other effects of a stop. They are only notes, because a script that waits for their end would wait for ever.
     private var stopNotes: [Checkup.Finding] {
         var notes: [Checkup.Finding] = []
         if case let pools = dispatcher.poolsOnlyHere, !pools.isEmpty {

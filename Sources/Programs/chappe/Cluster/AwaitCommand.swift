@@ -9,8 +9,8 @@ struct AwaitCommand: ReportingCommand {
         commandName: "await", abstract: "Wait until the cluster is healthy, or all nodes run a version.",
         discussion: """
             healthy: this node's status is ok, and every member is up and normal. version=V: every member \
-            runs version V. Members that have left are ignored, and so are the warnings about a full history \
-            or quarantine. If the node does not answer, the command keeps trying.
+            runs version V. Members that have left are ignored, and so are warnings about limits, such as \
+            those of the history or the quarantine. If the node does not answer, the command keeps trying.
 
             Exits 0 when the condition is met. At the timeout it exits 1, or 3 if the node did not answer \
             the last check.

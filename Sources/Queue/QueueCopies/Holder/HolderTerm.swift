@@ -308,7 +308,7 @@ extension HolderTerm {
     var isTakenOver: Bool { freshness == nil }
     var isAsking: Bool { if case .asking = state { true } else { false } }
 
-    /// Whether the owner's running process keeps this term up. One that has started from an old store does not.
+    /// Whether the owner has lately renewed this term. An owner that has started from an old store does not renew it.
     func isRenewed(now: Timestamp) -> Bool {
         if case .holding(.current(let until)) = state { now <= until } else { false }
     }
