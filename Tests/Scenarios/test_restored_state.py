@@ -169,3 +169,30 @@ def test_the_waiting_events_of_a_webhook_that_is_newer_than_the_backup_stay_unti
     node.start(ready=False).await_problem("2 events wait for the webhook acme/shop (this node may lack the webhook)")
     node.must("customers", "import", "-", input=node.must("customers", "export", "--replaced", "--secrets"))
     wait_for(lambda: endpoint.messages("accepted") == endpoint.messages("delivered") == {sent.id}, "the events")
+
+
+def test_waiting_events_outlast_a_restore_beside_a_writer_that_has_lost_its_disk(world):
+    nodes = world.cluster(2)
+    nodes[0].must("delegate", "--reason", "scenario")
+    add_customer(nodes[0])
+    endpoint = Endpoint(world, nodes[0])
+    endpoint.is_down = True
+    writer, node = sorted(nodes, key=lambda each: each.name != nodes[0].get("customers/status")["writer"])
+    wait_for(lambda: export(node) == export(writer), "the customers on both")
+    backups = [back_up(each) for each in nodes]
+    (webhook,) = (each for each in export(node) if each["kind"] == "webhook")
+    node.must("webhook", "rm", "shop", "--tenant", "acme")
+    load(node, [{name: webhook[name] for name in ("kind", "name", "tenant", "internal", "secret")} | {"url": webhook["url"] + "new"}])
+    sent = send(node, "acme")
+    wait_for(lambda: node.metric("chappe_webhook_events_waiting") == 2, "both events")
+    node.stop()
+    writer.wipe()
+    for each, backup in zip(nodes, backups, strict=True):
+        each.must("store", "restore", backup, "--yes")
+    endpoint.is_down = False
+    writer.launch()
+    node.start(ready=False).await_problem("2 events wait for the webhook acme/shop (this node may lack the webhook)")
+    replaced = node.must("customers", "export", "--replaced", "--secrets")
+    wait_for(lambda: node.run("customers", "import", "-", input=replaced).returncode == 0, "the import")
+    assert node.get("customers/status")["writer"] == writer.name
+    wait_for(lambda: endpoint.messages("accepted") == endpoint.messages("delivered") == {sent.id}, "the events")

@@ -26,8 +26,6 @@ package struct ChangeDraft {
     package private(set) var records: [ObjectRecord] = []
     /// The names of the members that run release 0.3.0.
     package var olderMembers: [String] = []
-    /// The objects that a restore or a new writer has set aside.
-    package var replaced: [ObjectRecord.Key: ObjectRecord] = [:]
     let directory: CustomerDirectory
     let configured: ConfiguredNames
     let author: ChangeAuthor
@@ -208,8 +206,8 @@ package struct ChangeDraft {
             try checkRoom(for: 1, change.kind, of: tenant, hasQuota: !isRestored(change))
         }
         var stamp = stamp
-        stamp.createdAt =
-            [old, replacedWebhook(change, fields)].compactMap { $0?.stamp.createdAt }.max() ?? stamp.createdAt
+        let returning = change.change.createdAt.map(Timestamp.init(milliseconds:))
+        stamp.createdAt = [old?.createdAt, returning].compactMap(\.self).max() ?? stamp.createdAt
         guard let record = ObjectRecord(change.key, tenant: tenant, index: index, stamp, fields) else {
             throw AdminProblem(
                 .badRequest, "\(change.name) is longer than \(ObjectRecord.octetsLongest) bytes",
@@ -237,12 +235,6 @@ package struct ChangeDraft {
             throw AdminProblem(.forbidden, "only the provider can change the URL of an internal webhook")
         }
         return fields
-    }
-
-    /// A webhook that returns with its secret keeps its time of creation, because its waiting events are marked with that.
-    private func replacedWebhook(_ change: PreparedChange, _ fields: ObjectRecord.Fields) -> ObjectRecord? {
-        guard change.kind == .webhook, let record = replaced[change.key] else { return nil }
-        return record.fields.text("secret") == fields.text("secret") ? record : nil
     }
 
     func isRestored(_ change: PreparedChange) -> Bool {

@@ -18,8 +18,25 @@ package struct ObjectChange: Codable, Sendable {
     /// The account's new verifier is of the same password as its hash, so its sessions go on.
     var isConversion: Bool?
     var move: DomainMove?
+    /// In milliseconds, for a webhook that returns.
+    private(set) var createdAt: Int64?
 
     package init(_ kind: ObjectKind, _ body: ObjectBody) { (self.kind, self.body) = (kind, body) }
+
+    /// A webhook that returns with its secret keeps its time of creation, because its waiting events are marked with that.
+    ///
+    /// - Parameter replaced: The objects that a restore or a new writer has set aside on this node.
+    package func recognized(
+        among replaced: [ObjectRecord.Key: ObjectRecord], by author: ChangeAuthor
+    ) -> ObjectChange {
+        guard kind == .webhook, let name = body.text("name"), let secret = body.text("secret"),
+            let record = replaced[.init(kind, name, tenant: author.tenant ?? body.text("tenant"))],
+            record.fields.text("secret") == secret
+        else { return self }
+        var change = self
+        change.createdAt = max(createdAt ?? .min, record.createdAt.milliseconds)
+        return change
+    }
 
     /// An upper bound, which costs far less than the encoding.
     package var jsonOctetsMost: Int {

@@ -67,7 +67,7 @@ extension CustomerService {
         isBulk: Bool = false
     ) async -> [ChangeOutcome] {
         var outcomes: [ChangeOutcome] = []
-        for batch in Self.batches(of: changes) {
+        for batch in Self.batches(of: recognized(changes, by: author)) {
             let request = ChangeRequest(
                 changes: batch, author: author, token: token, reason: reason, isBulk: isBulk)
             let answer = await forwardPatiently(request)
@@ -75,6 +75,12 @@ extension CustomerService {
             outcomes += answer.outcomes
         }
         return outcomes
+    }
+
+    /// The node that gets the request and the writer can have different replaced objects, so both do this.
+    private func recognized(_ changes: [ObjectChange], by author: ChangeAuthor) -> [ObjectChange] {
+        let replaced = log.stored.replaced
+        return replaced.isEmpty ? changes : changes.map { $0.recognized(among: replaced, by: author) }
     }
 
     private static func batches(of changes: [ObjectChange]) -> [[ObjectChange]] {
@@ -257,7 +263,7 @@ extension CustomerService {
     private func prepare(
         _ request: ChangeRequest, by author: ChangeAuthor, _ answer: inout ChangeAnswer
     ) -> [(index: Int, change: PreparedChange)] {
-        request.changes.enumerated().compactMap { index, change in
+        recognized(request.changes, by: author).enumerated().compactMap { index, change in
             do throws(AdminProblem) {
                 try log.delegation?.check(change.kind, now: context.clock())
                 return (index, try PreparedChange(change, by: author, in: directory))
@@ -273,11 +279,11 @@ extension CustomerService {
         _ changes: [PreparedChange], by author: ChangeAuthor, reason: String
     ) async throws(AdminProblem) -> (LogPosition, [ChangeOutcome]) {
         let configured = configured.withLock { $0 }
-        let (older, replaced) = (olderMembers, log.stored.replaced)
+        let older = olderMembers
         let (position, (outcomes, records)) = try await log.append(by: author.name, reason: reason) {
             [directory] number, now in
             var draft = ChangeDraft(directory, configured, by: author, number: number, at: now)
-            (draft.olderMembers, draft.replaced) = (older, replaced)
+            draft.olderMembers = older
             var outcomes: [ChangeOutcome] = []
             for change in changes {
                 do throws(AdminProblem) {
