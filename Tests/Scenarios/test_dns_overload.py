@@ -85,7 +85,7 @@ def test_a_full_filter_refuses_strangers_at_the_greeting_and_checks_all_waiting_
     resolver.delay = 0.6
     for client, content in zip(clients, letters, strict=True):
         client.send(content + b"\r\n.\r\n")
-    wait_for(lambda: greeting(STRANGER) == (421, b"4.3.2 System overloaded, try later"), "the refusal")
+    wait_for(lambda: greeting(STRANGER) == (421, b"4.3.2 mx1.demo.example System overloaded, try later"), "the refusal")
     assert greeting(HOST)[0] == 220
 
     resolver.delay = 0

@@ -174,14 +174,14 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
 
     private func tooManySessions(_ limit: NodeMetrics.SessionRefusal) -> Answer {
         flow.metrics.sessionsRefused[limit].increment()
-        let reply = limit == .overload ? Self.overloaded : Self.tooManySessions
+        // RFC 5321 §4.3.1: a greeting names the host.
+        let reply =
+            limit == .overload
+            ? Reply(421, EnhancedStatus(4, 3, 2), "\(policy.hostname) System overloaded, try later")
+            : Reply(421, EnhancedStatus(4, 7, 0), "\(policy.hostname) Too many connections, try later")
         record(refusal: reply, sender: nil)
         return .refuse(reply)
     }
-
-    private static let overloaded = Reply(421, EnhancedStatus(4, 3, 2), "System overloaded, try later")
-    private static let tooManySessions = Reply(
-        421, EnhancedStatus(4, 7, 0), "Too many connections, try later")
 
     private func xclient(_ named: ConnectionFacts) -> Answer {
         let peers = terms?.xclientPeers ?? NetworkSet()

@@ -59,9 +59,15 @@ package struct ServerSession: Sendable {
         var recipientCount = 0
         /// More recipients were wanted than may be: the receiver has been told.
         var isOverfull = false
-        /// The receiver has answered a RCPT with `decline`.
-        var hasExcusedRecipient = false
+        /// How many refusals of DATA or BDAT do not count as errors. Nil until a RCPT is declined or deferred.
+        var excusesLeft: Int?
+
+        /// A client that pipelines has sent DATA or its chunks before it sees the reply to RCPT.
+        mutating func excuseContent() { excusesLeft = excusesLeft ?? ServerSession.excusesMost }
     }
+
+    /// Enough for 64 MiB in chunks of 64 KiB.
+    static let excusesMost = 1024
 
     enum LineKind: UInt8, Sendable { case command, authCommand, authExchange }
 
@@ -393,8 +399,10 @@ package struct ServerSession: Sendable {
         if reply.code == 421 || reply.code == 521 { return end(reply, &actions) }
         actions.append(.send(reply))
         guard reply.isPermanent else { return }
-        // A client that pipelines has sent DATA before it saw that its recipient was declined.
-        if reply == .noRecipients, transaction?.hasExcusedRecipient == true { return }
+        if let left = transaction?.excusesLeft, left > 0, reply == .noRecipients || reply == .resetFirst {
+            transaction?.excusesLeft = left - 1
+            return
+        }
         if reply.code == 500 { nonsenseCount += 1 }
         errorCount += 1
         if errorCount >= settings.limits.errorCount { end(.tooManyErrors, &actions) }

@@ -62,4 +62,18 @@ struct DecliningTests {
         }
         #expect(!talk.isClosed)
     }
+
+    @Test("the content that follows a deferred recipient is no error")
+    func deferred() {
+        var talk = ServerConversation()
+        talk.receive("EHLO client.example\r\n")
+        for _ in 0..<30 {
+            talk.receive("MAIL FROM:<a@b.example>\r\nRCPT TO:<later@c.example>\r\nDATA\r\nRSET\r\n")
+        }
+        talk.receive("MAIL FROM:<a@b.example>\r\nRCPT TO:<later@c.example>\r\n")
+        talk.receive(String(repeating: "BDAT 1\r\nx", count: ServerSession.excusesMost))
+        #expect(!talk.isClosed)
+        talk.receive(String(repeating: "BDAT 1\r\nx", count: 20))
+        #expect(talk.isClosed)
+    }
 }
