@@ -703,7 +703,7 @@ let suites: [Target] = [
     tests("StoreFilesTests", on: ["StoreFiles"]),
     tests("SMTPTransportTests", on: ["SMTPTransport", "TestSupport"]),
     tests("DNSResolutionTests", on: ["DNSResolution"]),
-    tests("QueueStorageTests", on: ["Threads", "QueueStorage", "StoreCrasher", protobuf]),
+    tests("QueueStorageTests", on: ["CRocksDB", "Threads", "QueueStorage", "StoreCrasher", protobuf]),
     tests("GossipTransportTests", on: ["GossipTransport"]),
     tests("AgreementTests", on: ["Agreement", "TestSupport"]),
     tests("FileInspectionTests", on: ["FileInspection"]),

@@ -6,6 +6,7 @@ import Synchronization
 /// Its owner must call `join` or `letGo`.
 package final class WorkerThread: Sendable {
     private static let (retryPause, warningPause) = (Duration.milliseconds(250), Duration.seconds(60))
+    private static let advice = "raise the limit of threads (TasksMax, pids.max, ulimit -u) or of memory"
     private static let nextWarning = Mutex(ContinuousClock.now)
 
     private let handle: pthread_t
@@ -64,6 +65,17 @@ package final class WorkerThread: Sendable {
         return true
     }
 
+    /// Why the system would refuse so many more threads now, or nil. For libraries that abort the process in that case.
+    package static func obstacle(toStarting count: Int) -> String? {
+        let end = Semaphore()
+        // A joined thread still counts for a moment.
+        let wanted = count + 2
+        let handles = (0..<wanted).compactMap { _ in create(Body(name: "probe") { end.wait() }) }
+        for _ in handles { end.signal() }
+        for handle in handles { pthread_join(handle, nil) }
+        return handles.count == wanted ? nil : "the system refuses further threads; \(advice)"
+    }
+
     private static func create(_ body: Body) -> pthread_t? {
         var handle = pthread_t()
         let retained = Unmanaged.passRetained(body)
@@ -81,7 +93,7 @@ package final class WorkerThread: Sendable {
     }
 
     private static func report(_ problem: String) {
-        let line = "\(problem); raise the limit of threads (TasksMax, pids.max, ulimit -u) or of memory\n"
+        let line = "\(problem); \(advice)\n"
         _ = write(STDERR_FILENO, line, line.utf8.count)
     }
 

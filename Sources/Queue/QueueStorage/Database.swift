@@ -2,6 +2,7 @@ import CRocksDB
 import Glibc
 import StoreFiles
 import Synchronization
+import Threads
 
 /// A RocksDB error, classified by how the store reacts to it.
 enum DatabaseError: Error, CustomStringConvertible {
@@ -83,6 +84,10 @@ final class Database: @unchecked Sendable {
 
     init(directory: String, options: StoreOptions, recovery: RecoveryMode) throws(DatabaseError) {
         try Self.checkWrites(in: directory)
+        // RocksDB starts its background threads, as many to open the tables, and a timer.
+        if let obstacle = WorkerThread.obstacle(toStarting: 2 * options.backgroundThreads + 1) {
+            throw .other(obstacle)
+        }
         let settings = try DatabaseSettings(options, recovery: recovery)
         (self.directory, self.settings) = (directory, settings)
         let names = ["default"] + Family.allCases.map(\.name)

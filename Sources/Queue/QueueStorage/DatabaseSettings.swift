@@ -95,6 +95,7 @@ final class DatabaseSettings: @unchecked Sendable {
         // Every table is opened with the store: an unreadable one shows at start and not at the first
         // attempt.
         rocksdb_options_set_max_open_files(database, -1)
+        rocksdb_options_set_max_file_opening_threads(database, Int32(options.backgroundThreads))
         rocksdb_options_set_skip_stats_update_on_db_open(database, 1)
         rocksdb_options_set_bytes_per_sync(database, 1 << 20)
         // The log as well: chunks go into it unsynced, and the next small message's sync would wait for all of them.

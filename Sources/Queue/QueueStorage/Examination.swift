@@ -27,7 +27,7 @@ struct Examination {
             }
             return nil
         } catch {
-            return StoreFinding(file: name, detail: "\(error)")
+            return StoreFinding(file: name, error: error)
         }
     }
 
@@ -56,7 +56,8 @@ struct Examination {
             }
             return nil
         } catch {
-            return StoreFinding(file: name, detail: error.isMissing ? "it is missing" : "\(error)")
+            return error.isMissing
+                ? StoreFinding(file: name, detail: "it is missing") : StoreFinding(file: name, error: error)
         }
     }
 
@@ -67,7 +68,7 @@ struct Examination {
         let bodyStart = offset + BlobFile.recordHeaderOctets
         guard
             let octets = try window.octets(at: offset, count: min(BlobFile.recordHeaderOctets, end - offset))
-        else { throw FileContent.Failure(description: "it ends before octet \(offset)", isMissing: false) }
+        else { throw FileContent.Failure(description: "it ends before octet \(offset)") }
         if let head = BlobFile.RecordHead(octets), bodyStart + head.bodyOctets <= end,
             let body = try window.octets(at: bodyStart, count: head.bodyOctets)
         {
@@ -142,7 +143,7 @@ extension StoreDirectory {
             }
             return complaint.map { StoreFinding(file: name, detail: $0) }
         } catch {
-            return StoreFinding(file: name, detail: "\(error)")
+            return StoreFinding(file: name, error: error)
         }
     }
 

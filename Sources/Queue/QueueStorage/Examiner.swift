@@ -34,7 +34,7 @@ final class Examiner: Sendable {
             }
             let begun = ContinuousClock.now
             var read = 0
-            OpenExamination(directory: directory, database: database, health: health) { octets in
+            try? OpenExamination(directory: directory, database: database, health: health) { octets in
                 read += octets
                 return self.keepPace(read, since: begun)
             }.run()

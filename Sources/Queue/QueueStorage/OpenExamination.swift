@@ -15,14 +15,13 @@ struct OpenExamination {
     /// Times that a manifest is read anew because it was replaced under our eyes.
     private static let manifestTries = 5
 
-    func run() {
-        guard let manifest = manifest() else { return }
+    /// Throws if it cannot go on for another reason than damage.
+    func run() throws(StoreOpenError) {
+        guard let manifest = try manifest() else { return }
         let examination = Examination(directory: directory, goOn: goOn)
         for number in manifest.tables.keys.sorted() {
             guard goOn(0) else { return }
-            if let finding = examination.table(number), self.manifest()?.tables[number] != nil {
-                health.found(finding)
-            }
+            try report(examination.table(number)) { $0.tables[number] != nil }
         }
         for (number, blob) in manifest.blobs.sorted(by: { $0.key < $1.key }) {
             guard goOn(0) else { return }
@@ -32,11 +31,19 @@ struct OpenExamination {
                 // Whose it was, its key does not tell for certain.
                 health.found(StoreFinding(file: record.finding.file, detail: record.finding.detail))
             }
-            if let finding, self.manifest()?.blobs[number] != nil { health.found(finding) }
+            try report(finding) { $0.blobs[number] != nil }
         }
     }
 
-    private func manifest() -> Manifest? {
+    private func report(
+        _ finding: StoreFinding?, ifListed isListed: (Manifest) -> Bool
+    ) throws(StoreOpenError) {
+        guard let finding else { return }
+        guard !finding.isShortage else { throw StoreOpenError(finding) }
+        if let manifest = try manifest(), isListed(manifest) { health.found(finding) }
+    }
+
+    private func manifest() throws(StoreOpenError) -> Manifest? {
         var last: StoreOpenError?
         for _ in 0..<Self.manifestTries {
             do throws(StoreOpenError) {
@@ -47,6 +54,8 @@ struct OpenExamination {
         }
         if case .damaged(let file, let detail) = last {
             health.found(StoreFinding(file: file, detail: detail))
+        } else if let last {
+            throw last
         }
         return nil
     }

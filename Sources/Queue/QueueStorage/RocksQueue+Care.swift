@@ -33,10 +33,8 @@ extension RocksQueue {
 
     /// Reads every file of the open store and compares its checksums. Waits for the disk; `goOn` hears how
     /// many octets were read and may end it.
-    package func examine(_ goOn: @escaping (Int) -> Bool) -> StoreStatistics {
-        OpenExamination(
-            directory: folder, database: database, health: health, goOn: goOn
-        ).run()
+    package func examine(_ goOn: @escaping (Int) -> Bool) throws(StoreOpenError) -> StoreStatistics {
+        try OpenExamination(directory: folder, database: database, health: health, goOn: goOn).run()
         return statistics
     }
 

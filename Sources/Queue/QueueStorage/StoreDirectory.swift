@@ -60,6 +60,8 @@ struct StoreDirectory: Sendable {
     @discardableResult
     func inspect(mayCreate: Bool) throws(StoreOpenError) -> Manifest? {
         let files = files
+        if files.isEmpty { try checkAccess(to: ["."]) }
+        if mayCreate, isUnused(files) { return nil }
         guard files.contains("CURRENT") else {
             if let orphan = orphan(among: files) {
                 throw .damaged(file: "CURRENT", detail: "it is missing, but \(orphan) exists")
@@ -72,6 +74,24 @@ struct StoreDirectory: Sendable {
         if let finding = endDamages(of: manifest).first { throw StoreOpenError(finding) }
         try inspectLogs(of: manifest, among: files)
         return manifest
+    }
+
+    /// Throws if this process cannot open a file that may be intact.
+    func checkAccess(to names: [String]) throws(StoreOpenError) {
+        for name in names {
+            do throws(FileContent.Failure) { _ = try FileWindow("\(path)/\(name)") } catch {
+                if error.isShortage { throw StoreOpenError(StoreFinding(file: name, error: error)) }
+                if error.isDenied { throw .failed(detail: "\(path)/\(name): \(error)") }
+            }
+        }
+    }
+
+    /// Whether the first start ended before the store had any data. RocksDB then completes it.
+    private func isUnused(_ files: [String]) -> Bool {
+        !files.contains { name in
+            name == Witness.fileName || name.hasSuffix(".sst") || name.hasSuffix(".blob")
+                || name.hasSuffix(".log") && size(of: name) != 0
+        }
     }
 
     /// What shows that there was a store before.
@@ -88,7 +108,7 @@ struct StoreDirectory: Sendable {
         do {
             text = try FileContent("\(path)/CURRENT").withOctets { String(decoding: $0, as: UTF8.self) }
         } catch {
-            throw .damaged(file: "CURRENT", detail: "\(error)")
+            throw StoreOpenError(StoreFinding(file: "CURRENT", error: error))
         }
         let name = String(text.dropLast())
         guard text.last == "\n", name.hasPrefix("MANIFEST-"), let number = Self.number(of: name) else {
@@ -179,7 +199,13 @@ struct StoreDirectory: Sendable {
 }
 
 extension StoreOpenError {
-    init(_ finding: StoreFinding) { self = .damaged(file: finding.file, detail: finding.detail) }
+    init(_ finding: StoreFinding) {
+        self =
+            finding.isShortage
+            ? .failed(
+                detail: "\(finding); raise the limit of open files (LimitNOFILE, ulimit -n) or of memory")
+            : .damaged(file: finding.file, detail: finding.detail)
+    }
 
     init(_ error: DatabaseError, directory: String) {
         switch error {

@@ -90,8 +90,7 @@ final class StoreHealth: Sendable {
         )
     }
 
-    /// Octets are not what was written: from now on this is said until the store is opened by another
-    /// process.
+    /// Damage is reported until another process opens the store.
     func found(_ finding: StoreFinding) {
         state.withLock { state in
             guard state.findings.count < 10_000, state.findings.insert(finding).inserted else { return }

@@ -7,17 +7,22 @@ package final class FileContent: @unchecked Sendable {
 
     package struct Failure: Error, CustomStringConvertible {
         package let description: String
-        package let isMissing: Bool
+        private var code: Int32 = 0
 
-        package init(description: String, isMissing: Bool) {
-            self.description = description
-            self.isMissing = isMissing
-        }
+        package init(description: String) { self.description = description }
 
-        /// What the system last said on this thread.
+        /// The last error of a system call on this thread.
         package static func last() -> Failure {
-            Failure(description: String(cString: strerror(errno)), isMissing: errno == ENOENT)
+            let code = errno
+            var failure = Failure(description: String(cString: strerror(code)))
+            failure.code = code
+            return failure
         }
+
+        package var isMissing: Bool { code == ENOENT }
+        /// The process is out of file descriptors or memory. The file may be intact.
+        package var isShortage: Bool { [EMFILE, ENFILE, ENOMEM].contains(code) }
+        package var isDenied: Bool { [EACCES, EPERM].contains(code) }
     }
 
     package init(_ path: String) throws(Failure) {

@@ -1,3 +1,4 @@
+import CRocksDB
 import Glibc
 import MailValues
 import QueueEngine
@@ -137,6 +138,25 @@ import Testing
         }
     }
 
+    @Test("a store opens after its first start has ended early", arguments: [false, true])
+    func interruptedCreation(hasCurrent: Bool) throws {
+        let (scratch, options) = (ScratchDirectory(), rocksdb_options_create())
+        defer { rocksdb_options_destroy(options) }
+        rocksdb_options_set_create_if_missing(options, 1)
+        var failure: UnsafeMutablePointer<CChar>?
+        let bare = rocksdb_open(options, scratch.store, &failure)
+        try #require(failure == nil)
+        rocksdb_close(bare)
+        if !hasCurrent {
+            for file in scratch.files where !file.hasPrefix("MANIFEST-") {
+                unlink(scratch.store + "/" + file)
+            }
+        }
+        let queue = try RocksQueue.openSample(scratch)
+        defer { queue.close() }
+        #expect(try queue.all().isEmpty && queue.intakeRefusal == nil)
+    }
+
     @Test("a flush that a kill broke off costs nothing, even where the manifest is lost as well")
     func repairsBrokenFlushes() throws {
         let store = try DamagedStore()
@@ -216,7 +236,7 @@ import Testing
         let blob = try store.file(".blob")
         try store.damage(blob) { $0[$0.count / 2] ^= 1 }
         let queue = try RocksQueue.openSample(store.copy)
-        let statistics = queue.examine { _ in true }
+        let statistics = try queue.examine { _ in true }
         #expect(statistics.damageCount == 1)
         #expect(statistics.damages[0].contains(blob) && statistics.damages[0].contains("message "))
         queue.close()
@@ -245,7 +265,7 @@ import Testing
         ScratchDirectory.write(octets, to: scratch.store + "/" + blob)
         queue = try RocksQueue.openSample(scratch)
         defer { queue.close() }
-        #expect(queue.examine { _ in true }.damageCount == 0)
+        #expect(try queue.examine { _ in true }.damageCount == 0)
         #expect(try queue.contentPiece(Sample.id(2), number: 0) == Sample.content(2))
     }
 
@@ -256,10 +276,10 @@ import Testing
         try store.damage("CURRENT") { _ in }
         let queue = try RocksQueue.openSample(store.copy)
         defer { queue.close() }
-        #expect(queue.examine { _ in true }.damageCount == 0)
+        #expect(try queue.examine { _ in true }.damageCount == 0)
         let blob = try store.file(".blob")
         unlink(store.copy.store + "/" + blob)
-        let statistics = queue.examine { _ in true }
+        let statistics = try queue.examine { _ in true }
         #expect(statistics.damages == ["\(blob): it is missing"])
     }
 

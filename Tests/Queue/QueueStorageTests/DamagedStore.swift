@@ -76,7 +76,7 @@ final class DamagedStore {
         }
         defer { queue.close() }
         let seen = try contents(queue)
-        let statistics = queue.examine { _ in true }
+        let statistics = try queue.examine { _ in true }
         #expect((statistics.damageCount == 0) == statistics.damages.isEmpty)
         return .opened(seen, isLoud: statistics.damageCount > 0)
     }
@@ -121,7 +121,7 @@ final class DamagedStore {
         #expect(envelopes.count == report.messages)
         let left = try contents(queue)
         #expect(left.count == report.messages, "what is there can be read")
-        #expect(queue.examine { _ in true }.damageCount == 0)
+        #expect(try queue.examine { _ in true }.damageCount == 0)
         let gone = Set(report.gone.map { Int($0.id.low) })
         #expect(gone.isDisjoint(with: left))
         let unnamed = accepted.subtracting(left).subtracting(gone)

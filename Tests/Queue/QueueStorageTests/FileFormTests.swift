@@ -65,7 +65,7 @@ import Testing
         let queue = try RocksQueue.openSample(store.scratch)
         defer { queue.close() }
         for family in [Family.envelope, .content, .state] {
-            var ours = NewestEntries(sources.cursors(of: family) { Issue.record("\($0)") })
+            var ours = try NewestEntries(sources.cursors(of: family) { Issue.record("\($0)") })
             var own: [[UInt8]] = []
             let blobs = BlobValues(directory: directory.path)
             while let entry = ours.next() {

@@ -155,7 +155,7 @@ import Testing
                 count += 1
                 return true
             }
-            #expect(count == 300 && queue.examine { _ in true }.damageCount == 0)
+            #expect(try count == 300 && queue.examine { _ in true }.damageCount == 0)
         }
         try queue.commitAndWait([try #require(queue.upgrade)]).get()
         try write(0..<100, to: queue)

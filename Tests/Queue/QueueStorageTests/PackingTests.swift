@@ -43,7 +43,7 @@ struct PackingTests {
             defer { queue.close() }
             #expect(try queue.contentPiece(Sample.id(1), number: 0) == text)
             #expect(try Self.stored(1, in: queue).count < text.count / 4)
-            #expect(queue.packer != nil && queue.examine { _ in true }.damages == [])
+            #expect(try queue.packer != nil && queue.examine { _ in true }.damages == [])
         }
         try check(scratch)
         try check(backup)

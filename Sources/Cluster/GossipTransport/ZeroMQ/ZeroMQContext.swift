@@ -1,4 +1,5 @@
 internal import CZeroMQ
+import Threads
 
 /// One context of libzmq, ended when its last socket is gone.
 ///
@@ -9,6 +10,10 @@ final class ZeroMQContext: @unchecked Sendable {
     init(threads: Int = 1) throws(TransportError) {
         guard Self.encrypts else { throw .noEncryption }
         try ThreadScheduling.check()
+        // One more thread closes the sockets.
+        if let obstacle = WorkerThread.obstacle(toStarting: threads + 1) {
+            throw .libraryFailed(during: "start a thread", detail: obstacle)
+        }
         guard let raw = zmq_ctx_new() else { throw .last(during: "make a context") }
         zmq_ctx_set(raw, ZMQ_IO_THREADS, CInt(threads))
         self.raw = raw

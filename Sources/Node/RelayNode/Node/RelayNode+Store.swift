@@ -118,9 +118,15 @@ extension RelayNode {
                     lines: [error.description, "stop the node, then `chappe store repair`"])
             }
             var octets = 0
-            let statistics = store.examine { read in
-                octets += read
-                return true
+            let statistics: StoreStatistics
+            do throws(StoreOpenError) {
+                statistics = try store.examine { read in
+                    octets += read
+                    return true
+                }
+            } catch {
+                return StoreTaskAnswer(
+                    task: .verify, isSound: false, lines: ["the verification is incomplete: \(error)"])
             }
             var lines = [
                 "\(messages) envelopes were read",

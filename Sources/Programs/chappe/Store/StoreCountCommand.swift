@@ -12,6 +12,7 @@ struct StoreCountCommand: ScreenCommand {
     @Argument(help: "The store's directory.") var directory = "/var/lib/chappe/queue"
 
     func perform(on screen: Screen) throws -> Outcome {
+        Privileges.raiseDescriptorLimit()
         var count = 0
         let store = try RocksQueue.open(directory: directory, options: .forTools, now: WallClock.now())
         defer { store.close() }

@@ -28,6 +28,7 @@ struct StoreRepairCommand: ScreenCommand {
         guard yes || screen.confirms(question) else {
             throw Complaint("nothing was changed: to confirm, add --yes", .refused)
         }
+        Privileges.raiseDescriptorLimit()
         let report: RepairReport
         let progressLine = ProgressLine(on: screen)
         do {

@@ -3,21 +3,18 @@ import StoreFiles
 
 /// Reads values out of blob files, each with its checksum.
 final class BlobValues {
+    /// Each open file takes a descriptor and a buffer.
+    private static let filesOpenMost = 16
+
     private let directory: String
     private var windows: [UInt64: FileWindow] = [:]
-    /// Files that could not be opened, so that each is complained of once.
-    private(set) var missing: [UInt64: String] = [:]
 
     init(directory: String) { self.directory = directory }
 
-    struct Damage: Error, CustomStringConvertible {
-        let description: String
-    }
-
     /// The octets that `entry` points to.
-    func value(of entry: StoredEntry) throws(Damage) -> [UInt8] {
+    func value(of entry: StoredEntry) throws(StoreFinding) -> [UInt8] {
         guard let place = entry.value.withUnsafeBytes(Place.init) else {
-            throw Damage(description: "the reference to its blob file is invalid")
+            throw StoreFinding(file: "its table", detail: "the reference to its blob file is invalid")
         }
         let name = Examination.name(ofBlob: place.file)
         let start = place.offset - entry.key.count - BlobFile.recordHeaderOctets
@@ -25,7 +22,7 @@ final class BlobValues {
         do throws(FileContent.Failure) {
             guard let record = try window(place.file, name).octets(at: start, count: count) else {
                 throw FileContent.Failure(
-                    description: "it ends before octet \(start + count)", isMissing: false)
+                    description: "it ends before octet \(start + count)")
             }
             let body = UnsafeRawBufferPointer(rebasing: record[BlobFile.recordHeaderOctets...])
             guard let head = BlobFile.RecordHead(record), head.keyOctets == entry.key.count,
@@ -33,25 +30,20 @@ final class BlobValues {
                 body.prefix(head.keyOctets).elementsEqual(entry.key)
             else {
                 throw FileContent.Failure(
-                    description: "the record at octet \(start) is damaged", isMissing: false)
+                    description: "the record at octet \(start) is damaged")
             }
             return [UInt8](UnsafeRawBufferPointer(rebasing: body[head.keyOctets...]))
         } catch {
-            throw Damage(description: "\(name): \(error.description)")
+            throw StoreFinding(file: name, error: error)
         }
     }
 
     private func window(_ number: UInt64, _ name: String) throws(FileContent.Failure) -> FileWindow {
         if let window = windows[number] { return window }
-        if let why = missing[number] { throw FileContent.Failure(description: why, isMissing: true) }
-        do throws(FileContent.Failure) {
-            let window = try FileWindow("\(directory)/\(name)")
-            windows[number] = window
-            return window
-        } catch {
-            missing[number] = error.description
-            throw error
-        }
+        if windows.count == Self.filesOpenMost { windows.removeAll() }
+        let window = try FileWindow("\(directory)/\(name)")
+        windows[number] = window
+        return window
     }
 
     /// Where a value is (RocksDB's `BlobIndex`): kind, file, offset of the value itself, length, compression.

@@ -49,7 +49,7 @@ final class Salvage {
 
     @discardableResult
     func readState() throws -> StoredState {
-        var entries = newest(of: .state)
+        var entries = try newest(of: .state)
         while let entry = entries.next() {
             guard entry.kind == .value else { continue }
             if entry.key == Key.format, let format = UInt32(String(decoding: entry.value, as: UTF8.self)) {
@@ -70,8 +70,8 @@ final class Salvage {
 
     /// Envelopes and contents side by side, both in order of id.
     private func carryMessages() throws {
-        var envelopes = newest(of: .envelope)
-        var contents = newest(of: .content)
+        var envelopes = try newest(of: .envelope)
+        var contents = try newest(of: .content)
         var nextEnvelope = envelopes.next()
         var nextContent = contents.next()
         while true {
@@ -119,7 +119,7 @@ final class Salvage {
         } catch {
             return lose(id, "its envelope cannot be read: \(error)")
         }
-        guard let content = readable(pieces, of: envelope) else { return }
+        guard let content = try readable(pieces, of: envelope) else { return }
         for entry in content {
             let value = try octets(of: entry)
             // The record of the format may be lost.
@@ -140,8 +140,8 @@ final class Salvage {
         try writeIfLarge()
     }
 
-    /// The pieces of a content in order; nil, and told, if one is not there or does not read.
-    private func readable(_ pieces: [StoredEntry], of envelope: Envelope) -> [StoredEntry]? {
+    /// The pieces of a content, in order. If one is missing or damaged, reports the loss and returns nil.
+    private func readable(_ pieces: [StoredEntry], of envelope: Envelope) throws -> [StoredEntry]? {
         var content: [StoredEntry] = []
         for number in 0..<max(1, envelope.chunkCount) {
             guard let piece = pieces.first(where: { $0.key == Key.numbered(envelope.id, number) }),
@@ -150,7 +150,8 @@ final class Salvage {
                 lose(envelope, "its content is missing")
                 return nil
             }
-            do throws(BlobValues.Damage) { _ = try octets(of: piece) } catch {
+            do throws(StoreFinding) { _ = try octets(of: piece) } catch {
+                guard !error.isShortage else { throw StoreOpenError(error) }
                 lose(envelope, "its content cannot be read: \(error)")
                 return nil
             }
@@ -159,12 +160,17 @@ final class Salvage {
         return content
     }
 
-    private func octets(of entry: StoredEntry) throws(BlobValues.Damage) -> [UInt8] {
-        do throws(BlobValues.Damage) {
+    private func octets(of entry: StoredEntry) throws(StoreFinding) -> [UInt8] {
+        do throws(StoreFinding) {
             return entry.kind == .blob ? try blobs.value(of: entry) : entry.value
         } catch {
-            for twin in entry.twins { if let octets = try? octets(of: twin) { return octets } }
-            throw error
+            var failure = error
+            for twin in entry.twins {
+                do throws(StoreFinding) { return try octets(of: twin) } catch {
+                    if error.isShortage { failure = error }
+                }
+            }
+            throw failure
         }
     }
 
@@ -189,7 +195,7 @@ final class Salvage {
     // MARK: The rest
 
     private func carry(_ family: Family) throws {
-        var entries = newest(of: family)
+        var entries = try newest(of: family)
         while let entry = entries.next() {
             guard entry.kind == .value else { continue }
             batch.put(database[family], key: entry.key, value: entry.value)
@@ -197,8 +203,8 @@ final class Salvage {
         }
     }
 
-    private func newest(of family: Family) -> NewestEntries {
-        NewestEntries(
+    private func newest(of family: Family) throws -> NewestEntries {
+        try NewestEntries(
             sources.cursors(of: family) { [self] finding in
                 report.damages.append("\(finding) (\(family.name))")
                 if family == .state { report.lacksState = true }

@@ -23,6 +23,8 @@ struct SalvageSources {
         self.directory = directory
         families = Self.familiesOfOurs
         let files = directory.files
+        try directory.checkAccess(
+            to: [".", "CURRENT"] + files.filter { StoreDirectory.number(of: $0) != nil })
         let complaint: String?
         (manifest, complaint) = try directory.bestManifest(among: files)
         try directory.checkFormats(of: manifest?.fileNames ?? files)
@@ -43,8 +45,10 @@ struct SalvageSources {
         octets += files.reduce(0) { $0 + ($1.hasSuffix(".blob") ? directory.size(of: $1) ?? 0 : 0) }
     }
 
-    /// All versions of a family's values; `complain` hears of what does not read.
-    func cursors(of family: Family, complain: @escaping (StoreFinding) -> Void) -> [EntryCursor] {
+    /// All versions of a family's values. `complain` gets the damage.
+    func cursors(
+        of family: Family, complain: @escaping (StoreFinding) -> Void
+    ) throws(StoreOpenError) -> [EntryCursor] {
         var cursors: [EntryCursor] = []
         for table in tables where table.family == family {
             do throws(FileContent.Failure) {
@@ -52,7 +56,9 @@ struct SalvageSources {
                 cursors.append(
                     EntryCursor.of(window) { complain(StoreFinding(file: table.name, detail: $0)) })
             } catch {
-                complain(StoreFinding(file: table.name, detail: "\(error)"))
+                let finding = StoreFinding(file: table.name, error: error)
+                guard !finding.isShortage else { throw StoreOpenError(finding) }
+                complain(finding)
             }
         }
         for (number, entries) in log.byFamily where families[number] == family {
