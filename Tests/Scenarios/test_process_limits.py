@@ -6,6 +6,7 @@ import ctypes
 import email
 import email.policy
 import io
+import itertools
 import os
 import random
 import re
@@ -15,7 +16,9 @@ import threading
 import zipfile
 from pathlib import Path
 
+import pytest
 from harness import HOST, PATIENCE, REMOTE, mail, wait_for
+from nodeprocess import program
 from test_webhooks_and_usage import Endpoint, add_customer, send
 
 
@@ -44,18 +47,73 @@ def test_a_node_stops_while_a_webhook_waits_for_a_thread(world):
     wait_for(lambda: endpoint.messages("accepted") == sent, "the event")
 
 
+def test_the_store_and_a_new_cluster_wait_for_threads(world):
+    node = world.node()
+    node.refuse_threads(True)
+    assert "limit of threads" in node.run("init", "--name", node.name, "--address", node.link).stderr
+    node.refuse_writes()
+    assert not node.send().accepted
+    node.refuse_writes(False)
+    node.await_problem("the system refuses further threads")
+    node.refuse_threads(False)
+    world.mailboxes.wait(node.send_until_final())
+    node.must("init", "--name", node.name, "--address", node.link)
+
+
+@contextlib.contextmanager
+def free_files(node, count):
+    process = node.process.pid
+    usual = resource.prlimit(process, resource.RLIMIT_NOFILE)
+    free = sorted(set(range(1024)) - set(map(int, os.listdir(f"/proc/{process}/fd"))))
+    resource.prlimit(process, resource.RLIMIT_NOFILE, (free[count], usual[1]))
+    try:
+        yield
+    finally:
+        resource.prlimit(process, resource.RLIMIT_NOFILE, usual)
+
+
 def test_a_check_of_dns_records_does_not_end_a_node_with_few_free_files(world):
     node = world.node()
     add_customer(node)
-    process = node.process.pid
-    usual = resource.prlimit(process, resource.RLIMIT_NOFILE)
     for count in range(2, 8):
-        free = sorted(set(range(1024)) - set(map(int, os.listdir(f"/proc/{process}/fd"))))
-        resource.prlimit(process, resource.RLIMIT_NOFILE, (free[count], usual[1]))
-        node.get("domains/acme.example/records")
-        assert node.is_running, node.log.read_text()
-    resource.prlimit(process, resource.RLIMIT_NOFILE, usual)
+        with free_files(node, count):
+            node.get("domains/acme.example/records")
+            assert node.is_running, node.log.read_text()
     wait_for(lambda: node.get("domains/acme.example/records"), "the records")
+
+
+def test_a_node_without_free_files_does_not_call_its_store_damaged(world):
+    node = world.node()
+
+    def verification():
+        with free_files(node, 1):
+            return node.run("store", "verify").stdout
+
+    wait_for(lambda: "Too many open files" in verification(), "the failure")
+    assert "no damage found" in node.must("store", "verify")
+
+
+def test_a_repair_with_few_free_files_leaves_nothing_out(world):
+    node = world.node()
+    world.mailboxes.defer()
+    # Each start writes tables and a blob file.
+    for number in range(12):
+        assert node.send_until_final(body=base64.encodebytes(random.Random(number).randbytes(30_000)).decode()).accepted
+        node.stop()
+        node.start()
+    node.stop()
+
+    def run(limit, *words):
+        return node.shell("prlimit", f"--nofile={limit}", program("chappe"), "store", *words, node.data / "queue")
+
+    for limit in itertools.count(5):
+        done = run(limit, "repair", "--yes", "--into", world.path / f"new{limit}")
+        if done.stdout:
+            break
+        assert "Too many open files" in done.stderr and "damaged" not in done.stderr, done.stderr
+    assert done.returncode == 0 and done.stdout.startswith("12 messages can be read"), done.stdout
+    assert run("8:1024", "count").stdout == "12\n"
+    assert run("8:1024", "repair", "--yes").stdout.startswith("12 messages can be read")
 
 
 def test_the_status_names_unused_cores_and_a_limit_of_files_that_is_enough(world):
@@ -70,6 +128,19 @@ def test_the_status_names_unused_cores_and_a_limit_of_files_that_is_enough(world
     node.wrapper = ["prlimit", f"--nofile={advised}"]
     node.start()
     assert "LimitNOFILE" not in node.log.read_text()
+
+
+def test_idle_clients_leave_open_files_to_the_store_and_to_deliveries(world):
+    node = world.node(start=False)
+    node.wrapper = ["prlimit", "--nofile=400"]
+    node.start()
+    with contextlib.ExitStack() as sessions:
+        first = sessions.enter_context(smtplib.SMTP(node.host, 25, "client.example", PATIENCE, (HOST, 0)))
+        with pytest.raises(smtplib.SMTPConnectError, match="mx1.demo.example Too many connections"):
+            for _ in range(300):
+                sessions.enter_context(contextlib.closing(smtplib.SMTP(node.host, 25, "client.example", PATIENCE, (HOST, 0))))
+        first.sendmail("anna@demo.example", ["bob@demo.example"], mail.letter("anna@demo.example", ["bob@demo.example"]))
+        wait_for(lambda: world.mailboxes.messages, "the delivery")
 
 
 def test_large_mail_waits_for_memory_while_small_and_incoming_mail_passes(world):

@@ -184,7 +184,8 @@ authentication:
 
 # Limits for incoming mail.
 limits:
-  # Limits for the whole node. In a container below 3GiB, `sessions` and `octets-in-flight` shrink unless you set them.
+  # Limits for the whole node. Unless you set them, `sessions` and `octets-in-flight` shrink below 3GiB of memory, and
+  # `sessions` at a low limit of open files.
   sessions: 20000                  # concurrent sessions
   sessions-per-network: 50         # concurrent sessions from one IPv4 /24 or IPv6 /64; `relay.networks` are exempt
   octets-in-flight: 256MiB         # memory for messages being received; at the limit, the node pauses reading [restart]

@@ -7,6 +7,8 @@ package struct Cores: Sendable, Equatable {
 
     /// A core needs about 4 threads and 8 files. The rest is for requests and connections.
     static let (threadsEach, filesEach) = (8, 32)
+    /// On any number of cores, an idle node has about 35 threads.
+    private static let threadsFixed = 64
     /// With this many, DNS lookups get all their sockets too.
     private static let filesAdvisedEach = 512
 
@@ -21,8 +23,12 @@ package struct Cores: Sendable, Equatable {
     /// Why cores stay unused, or `CHAPPE_CORES` is ignored.
     package static var warning: String? {
         guard usable == offered else {
-            return "the node uses only \(usable.count) of \(offered.count) cores; allow it at least "
-                + "\(offered.count * threadsEach) threads (TasksMax, pids.max, ulimit -u) "
+            let effect =
+                usable.lacksThreads
+                ? "the node can stall at its limit of threads"
+                : "the node uses only \(usable.count) of \(offered.count) cores"
+            return "\(effect); allow it at least "
+                + "\(threadsFixed + offered.count * threadsEach) threads (TasksMax, pids.max, ulimit -u) "
                 + "and \(offered.count * filesAdvisedEach) open files (LimitNOFILE, ulimit -n)"
         }
         guard let stated, Cores(stated: stated) == nil else { return nil }
@@ -33,6 +39,8 @@ package struct Cores: Sendable, Equatable {
 
     /// A quota can allow part of a core.
     private(set) var capacity: Double
+    /// The limit of threads is too low even for one core.
+    private(set) var lacksThreads = false
 
     package var count: Int { Int(capacity.rounded(.up)) }
 
@@ -80,9 +88,11 @@ package struct Cores: Sendable, Equatable {
         let threads = groups.joined().compactMap { Int($0) }.reduce(
             limit("Max processes", isHard: false), min)
         // The node raises its soft limit of files itself.
-        let most = min(threads / Self.threadsEach, limit("Max open files", isHard: true) / Self.filesEach)
+        let byFiles = limit("Max open files", isHard: true) / Self.filesEach
+        let byThreads = (threads - Self.threadsFixed) / Self.threadsEach
         var cores = self
-        cores.capacity = min(capacity, Double(max(1, most)))
+        cores.capacity = min(capacity, Double(max(1, min(byThreads, byFiles))))
+        cores.lacksThreads = byThreads < 1
         return cores
     }
 

@@ -1,4 +1,4 @@
-/// The memory that the container or the systemd unit allows, and the budgets that follow from it.
+/// The memory that the container, the systemd unit or the machine allows, and the budgets that follow from it.
 package struct MemoryLimit: Sendable, Equatable {
     package static let current = MemoryLimit(read: ControlGroups.read)
     package static let none = MemoryLimit(octets: nil)
@@ -10,14 +10,23 @@ package struct MemoryLimit: Sendable, Equatable {
 
     /// Nil if there is no limit.
     package let octets: Int?
+    /// It is the machine's memory, and no cgroup has a lower limit.
+    package let isOfMachine: Bool
 
-    package init(octets: Int?) { self.octets = octets }
+    package init(octets: Int?, isOfMachine: Bool = false) {
+        (self.octets, self.isOfMachine) = (octets, isOfMachine)
+    }
 
     init(read: (String) -> String) {
         let limits = ControlGroups.values(
             of: "memory", version1: ["memory.limit_in_bytes"], version2: ["memory.max", "memory.high"],
             read: read)
-        octets = limits.joined().compactMap { Int($0) }.filter { $0 < Self.unlimited }.min()
+        let group = limits.joined().compactMap { Int($0) }.filter { $0 < Self.unlimited }.min()
+        let total = read("/proc/meminfo").split(separator: "\n").first { $0.hasPrefix("MemTotal:") }
+        let kibibytes = total?.split(separator: " ").dropFirst().first.flatMap { Int($0) }
+        let machine = kibibytes.flatMap { (1..<Self.unlimited >> 10).contains($0) ? $0 << 10 : nil }
+        octets = [group, machine].compactMap(\.self).min()
+        isOfMachine = octets != group
     }
 
     /// Shrinks the default of a budget. A configured value stays.

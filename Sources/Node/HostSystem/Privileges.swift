@@ -96,6 +96,13 @@ package enum Privileges {
         return Array(groups.prefix(max(0, Int(count))))
     }
 
+    /// The number of open files that `raiseDescriptorLimit` allows.
+    package static var descriptorLimit: Int {
+        var limit = rlimit()
+        let isKnown = getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0
+        return isKnown ? Int(clamping: limit.rlim_max) : .max
+    }
+
     /// As many descriptors as we may have: each session needs one.
     package static func raiseDescriptorLimit() {
         var limit = rlimit()

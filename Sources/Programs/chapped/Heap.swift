@@ -12,7 +12,7 @@ struct Heap {
     /// Memory is returned once it has been free for this long. Under load, the write buffers use it again sooner.
     private static let unusedSecondsLeast = 30
     private static let keptOctets = 32 << 20
-    /// The library holds its lock while it returns memory.
+    /// The library holds its lock while it returns memory. It returns whole free spans, so one call can exceed this.
     private static let returnedOctetsEachSecond = 32 << 20
 
     private var freeOctetsBySecond = [Int](repeating: 0, count: unusedSecondsLeast)

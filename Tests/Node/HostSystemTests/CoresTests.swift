@@ -46,7 +46,7 @@ import Testing
     @Test(
         "low limits of threads and open files leave cores unused",
         arguments: [
-            ("unlimited", "max", 524_288, 256), ("512", "max", 524_288, 64), ("4096", "1024", 524_288, 128),
+            ("unlimited", "max", 524_288, 256), ("512", "max", 524_288, 56), ("4096", "1024", 524_288, 120),
             ("unlimited", "max", 2048, 64), ("4", "max", 2048, 1),
         ])
     func limits(processes: String, tasks: String, openFiles: Int, count: Int) {
@@ -56,6 +56,14 @@ import Testing
             "/proc/self/cgroup": "0::/pod/node", "/sys/fs/cgroup/pod/pids.max": tasks + "\n",
         ]
         #expect(Cores(stated: "256")?.withinLimits { files[$0] ?? "" }.count == count)
+    }
+
+    @Test("a node with one core needs 72 threads", arguments: [71, 72])
+    func fewThreads(limit: Int) {
+        let cores = Cores.one.withinLimits {
+            $0 == "/proc/self/limits" ? "Max processes   \(limit)   max" : ""
+        }
+        #expect(cores.lacksThreads == (limit < 72))
     }
 
     @Test("only a whole number from 1 to 1024 sets the cores", arguments: ["", "0", "1025", "1.5", "all"])

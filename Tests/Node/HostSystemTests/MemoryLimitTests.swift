@@ -21,6 +21,19 @@ import Testing
         #expect(MemoryLimit { files[$0] ?? "" }.octets == octets)
     }
 
+    @Test(
+        "the machine's memory counts if no cgroup has less",
+        arguments: [(1000, 1000, true), (3000, 2048, false)])
+    func machine(total: Int, kibibytes: Int, isOfMachine: Bool) {
+        let files = [
+            "/proc/meminfo": "MemTotal:        \(total) kB\nMemFree:   5 kB\n",
+            "/proc/self/cgroup": "0::/unit",
+            "/sys/fs/cgroup/unit/memory.max": "2097152\n",
+        ]
+        #expect(
+            MemoryLimit { files[$0] ?? "" } == MemoryLimit(octets: kibibytes << 10, isOfMachine: isOfMachine))
+    }
+
     @Test("only a default shrinks", arguments: [(3072, 80), (2048, 40), (1536, 20), (1024, 10), (1, 10)])
     func shrinking(mebibytes: Int, budget: Int) {
         let limit = MemoryLimit(octets: mebibytes << 20)

@@ -222,7 +222,7 @@ package struct NodePlan: Sendable {
             relay.accounts[account] = .unlimited
         }
         var limits = SessionCensus.Limits()
-        limits.total = configuration.intake.sessions(within: .current)
+        limits.total = configuration.intake.sessions(within: .current, files: Privileges.descriptorLimit)
         if let perNetwork = configuration.intake.sessionsPerNetwork { limits.perNetwork = perNetwork }
         let serverName = configuration.filter.authentication.serverName ?? configuration.hostname
         var rules = HeaderRules(authenticationServiceIDs: [configuration.hostname.name, serverName.name])

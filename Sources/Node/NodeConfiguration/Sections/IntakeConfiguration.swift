@@ -5,6 +5,8 @@ package import SMTPProtocol
 /// Limits for incoming mail, for the whole node and for each session.
 package struct IntakeConfiguration: Sendable, Equatable {
     private static let octetsInFlightUsual = 256 << 20
+    /// Sessions leave so many open files, or half of them, to the store, deliveries and DNS.
+    private static let filesReserved = 4096
 
     package var limits = SessionLimits()
     package var sessionsTotal: Int?
@@ -18,8 +20,11 @@ package struct IntakeConfiguration: Sendable, Equatable {
         limits.headerOctets = 256 << 10
     }
 
-    package func sessions(within memory: MemoryLimit) -> Int {
-        memory.budget(sessionsTotal, default: SessionCensus.Limits().total)
+    package func sessions(within memory: MemoryLimit, files: Int = .max) -> Int {
+        sessionsTotal
+            ?? min(
+                memory.budget(default: SessionCensus.Limits().total),
+                max(files / 2, files - Self.filesReserved))
     }
 
     package func octetsInFlight(within memory: MemoryLimit) -> Int {
@@ -31,7 +36,7 @@ package struct IntakeConfiguration: Sendable, Equatable {
         return SettingTable<Self> {
             Setting(
                 comment:
-                    "Limits for the whole node. In a container below 3GiB, `sessions` and `octets-in-flight` shrink unless you set them."
+                    "Limits for the whole node. Unless you set them, `sessions` and `octets-in-flight` shrink below 3GiB of memory, and `sessions` at a low limit of open files."
             )
             Setting(
                 "sessions", optional: \.sessionsTotal, .count(1...1_000_000), default: census.total,

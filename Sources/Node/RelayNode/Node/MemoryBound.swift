@@ -57,10 +57,18 @@ struct MemoryBound {
             MemoryBound(configuration, limit: MemoryLimit(octets: $0 << 30), cores: cores).octets <= $0 << 30
         }
         let saving = largestSaving.flatMap { $0.octets >= octets - allowed ? ", or \($0.advice)" : nil } ?? ""
+        let need = "the node may need \(octets >> 20 + 1) MiB of memory under load"
+        // A small machine may have swap, and its users seldom cause that load.
+        guard !limit.isOfMachine else {
+            return [
+                .init(
+                    .ok, "\(need), but the machine has \(allowed >> 20) MiB",
+                    advice: "add memory or swap\(saving)")
+            ]
+        }
         return [
             NodeStatus.Problem(
-                .degraded,
-                "the node may need \(octets >> 20 + 1) MiB of memory under load, but its limit is \(allowed >> 20) MiB",
+                .degraded, "\(need), but its limit is \(allowed >> 20) MiB",
                 advice: "raise the memory limit to \(enough ?? 0) GiB\(saving); then restart the node",
                 isAdvisory: true)
         ]

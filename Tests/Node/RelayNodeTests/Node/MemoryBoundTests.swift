@@ -20,6 +20,14 @@ import Testing
         #expect(try bound(mebibytes: mebibytes).problems.isEmpty == (mebibytes >= 1024))
     }
 
+    @Test("a machine with too little memory gets a note")
+    func smallMachine() throws {
+        let configuration = try ConfigurationFixture.parse(ConfigurationFixture.text(""))
+        let limit = MemoryLimit(octets: 400 << 20, isOfMachine: true)
+        let note = try #require(MemoryBound(configuration, limit: limit).problems.first)
+        #expect(note.severity == .ok && note.what.hasSuffix("but the machine has 400 MiB"))
+    }
+
     @Test("the start names the values that have shrunk, and a limit that is enough")
     func warnings() throws {
         let lines = try bound(mebibytes: 512).warnings
