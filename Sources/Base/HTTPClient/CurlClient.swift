@@ -14,7 +14,7 @@ package final class CurlClient: WebClient {
     private let isClosed = Atomic(false)
     /// For `send`.
     private let kept = KeptConnections<HTTPSession>()
-    /// For `sendInTurn`, each with the stranger that it was used for. The last is the newest.
+    /// For `sendAtOnce`, each with the stranger that it was used for. The last is the newest.
     private let idle = Mutex<[(stranger: String?, session: HTTPSession)]>([])
 
     /// - Parameter authoritiesFile: The only CA certificates to trust, in PEM. Nil means those of the system.
@@ -50,16 +50,14 @@ package final class CurlClient: WebClient {
         }
     }
 
-    /// For requests to many servers. The timeout begins when it is the request's turn, and a slow request is not repeated.
-    package func sendInTurn(_ call: HTTPCall) async throws -> WebAnswer {
-        try await slots.with { [self] in
-            let used = idle.withLock { idle in
-                idle.lastIndex { $0.stranger == call.stranger }.map { idle.remove(at: $0).session }
-            }
-            let session = used ?? newSession()
-            defer { idle.withLock { $0 = ($0 + [(call.stranger, session)]).suffix(requestsMost) } }
-            return try await send(call, in: session)
+    /// For requests to many servers. The caller keeps to `requestsMost`. A slow request is not repeated.
+    package func sendAtOnce(_ call: HTTPCall) async throws -> WebAnswer {
+        let used = idle.withLock { idle in
+            idle.lastIndex { $0.stranger == call.stranger }.map { idle.remove(at: $0).session }
         }
+        let session = used ?? newSession()
+        defer { idle.withLock { $0 = ($0 + [(call.stranger, session)]).suffix(requestsMost) } }
+        return try await send(call, in: session)
     }
 
     package func answer(to request: WebRequest) async throws(WebError) -> WebAnswer {

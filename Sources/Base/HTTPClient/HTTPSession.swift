@@ -11,6 +11,8 @@ package final class HTTPSession: @unchecked Sendable {
     private static let checkMilliseconds: CInt = 250
     /// A dropped body is still read, so that the connection can be used again. This much silence ends the wait for it.
     private static let droppedBodyPatience = Duration.seconds(2)
+    /// A busy connection must not stay at an address from which the server's name has moved.
+    private static let connectionSecondsLongest = 120
 
     private let raw = isLibraryReady ? curl_easy_init() : nil
     private let multi = isLibraryReady ? curl_multi_init() : nil
@@ -132,6 +134,7 @@ package final class HTTPSession: @unchecked Sendable {
         set(CURLOPT_HTTP_VERSION, Int(CURL_HTTP_VERSION_1_1))
         if let timeout = call.timeout { set(CURLOPT_TIMEOUT_MS, max(1, Int(timeout.wholeMilliseconds))) }
         set(CURLOPT_MAXAGE_CONN, Int(call.idleLongest.components.seconds))
+        set(CURLOPT_MAXLIFETIME_CONN, Self.connectionSecondsLongest)
         set(CURLOPT_HTTPHEADER, list: call.fieldLines)
         if let stranger = call.stranger { set(CURLOPT_RESOLVE, list: [stranger]) }
         if let body = call.body {

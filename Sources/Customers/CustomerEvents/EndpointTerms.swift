@@ -8,8 +8,8 @@ struct EndpointTerms: Sendable {
     /// After this time, the full size is tried again.
     static let sizeMemory = Duration.seconds(3600)
     static let retryAfterLongest = Duration.seconds(3600)
-    /// After a 410 or a 429 for a lone request, without `Retry-After`.
-    static let pauseDefault = Duration.seconds(60)
+    /// After a 410 without `Retry-After`.
+    static let pauseIfGone = Duration.seconds(60)
     static let pauseShortest = Duration.seconds(1)
     /// From this many failures in a row, the node checks whether the request is their cause.
     static let failuresUntilProbe = 4
@@ -71,10 +71,10 @@ struct EndpointTerms: Sendable {
 
     mutating func shrink(below events: [[UInt8]]) { size = Self.size(size, below: events) }
 
-    /// For a lone request.
+    /// For a lone request. After a 429 or 503 that names no time, the usual pauses between retries apply.
     mutating func note(_ answer: WebAnswer, now: ContinuousClock.Instant = .now) {
-        guard answer.asksForPause, answer.retryAfter != nil || answer.status != 503 else { return }
-        pause(for: answer.retryAfter ?? Self.pauseDefault, now: now)
+        guard answer.asksForPause, answer.retryAfter != nil || answer.status == 410 else { return }
+        pause(for: answer.retryAfter ?? Self.pauseIfGone, now: now)
     }
 
     /// For one of several requests, whose number may be the cause. A lone request follows the pause.

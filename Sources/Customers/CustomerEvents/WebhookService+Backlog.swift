@@ -49,7 +49,7 @@ extension WebhookService {
 
     private func offer(_ events: [[UInt8]], to webhook: Webhook) async -> PostResult {
         func post(_ events: [[UInt8]]) async -> PostResult {
-            await PostResult { try await send(call(to: webhook, events), .backlog) }
+            await PostResult { try await self.post(events, to: webhook, in: .backlog) }
         }
         var sent = await post(events)
         guard events.count == 1, maySearch(sent, at: webhook) else { return sent }

@@ -117,6 +117,8 @@ extension WebhookService {
             progress.withLock { $0[queue]?.failure = nil }
             return first.count < waiting ? .more : .done
         } catch {
+            // A stop of the node is no failure of the endpoint.
+            guard !Task.isCancelled else { return .failed }
             progress.withLock { $0[queue, default: Progress()].failure = "\(error)".printable(limit: 200) }
             let oldest = context.expiry().cutoff(after: Self.keptFor)?.rfc3339 ?? ""
             func isOld(_ event: [UInt8]) -> Bool {
@@ -205,7 +207,7 @@ extension WebhookService {
 
     private func post(_ events: [[UInt8]], to webhook: Webhook, isRetry: Bool) async throws -> WebAnswer {
         let job = { @Sendable [self] in
-            try await send(call(to: webhook, events), isRetry ? .failing : .working)
+            try await post(events, to: webhook, in: isRetry ? .failing : .working)
         }
         guard !isRetry, case let tenant = webhook.tenant, !tenant.isEmpty else {
             return try await job()
@@ -217,13 +219,22 @@ extension WebhookService {
         return try await slots.with(job)
     }
 
-    func call(to webhook: Webhook, _ events: [[UInt8]]) async throws -> HTTPCall {
-        let message = WebhookMessage(events, secret: webhook.secret, now: context.clock())
+    /// Signs after the wait for a connection, because endpoints refuse a signature that is some minutes old.
+    func post(_ events: [[UInt8]], to webhook: Webhook, in pool: Pool) async throws -> WebAnswer {
+        let empty = try await call(to: webhook)
+        return try await connections[pool.rawValue].with { [self] in
+            let message = WebhookMessage(events, secret: webhook.secret, now: context.clock())
+            var call = empty
+            (call.body, call.fields) = (message.body, message.fields)
+            return try await send(call, pool)
+        }
+    }
+
+    private func call(to webhook: Webhook) async throws -> HTTPCall {
         var call = HTTPCall(
             webhook.publicURL?.description ?? webhook.url, timeout: Self.timeout, answerOctetsLongest: 1 << 20
         )
-        (call.body, call.fields, call.dropsAnswer) = (message.body, message.fields, true)
-        call.idleLongest = Self.idleLongest
+        (call.dropsAnswer, call.idleLongest) = (true, Self.idleLongest)
         guard let url = webhook.publicURL else { return call }
         let found =
             ((try? await resolver.addressesV4(url.host).values) ?? [])

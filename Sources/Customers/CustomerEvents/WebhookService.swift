@@ -64,6 +64,8 @@ package final class WebhookService: Service, LedgerWatcher {
     let busy = Mutex<Set<Outbox.Queue>>([])
     /// By tenant, so that a tenant's slow endpoints cannot take all connections.
     let turns = Mutex<[Substring: Slots]>([:])
+    /// One for each `Pool`.
+    let connections = Pool.allCases.map { Slots($0.requestsMost) }
     let shares = Mutex(BacklogShares())
     let isLeaving = Atomic(false)
     let wakeup = Wakeup()
@@ -215,6 +217,13 @@ package final class WebhookService: Service, LedgerWatcher {
 
     package var problems: [NodeStatus.Problem] { backlogProblems + dropNotes + failureNotes }
 
+    /// The key of the provider's webhook begins with a slash.
+    private static func name(_ key: String) -> Substring { key.trimmingPrefix("/") }
+
+    private static func waitingText(_ count: Int, _ key: String) -> String {
+        "\(count) \(count == 1 ? "event waits" : "events wait") for the webhook \(name(key))"
+    }
+
     private var backlogProblems: [NodeStatus.Problem] {
         let long = outbox.counts.filter { $0.value >= limit.longFrom }
         guard let (key, count) = long.max(by: { $0.value < $1.value }) else { return [] }
@@ -225,7 +234,7 @@ package final class WebhookService: Service, LedgerWatcher {
             : "repair the endpoint, or raise `events.webhook-backlog` and \(NodeStatus.Problem.restartAdvice)"
         let problem = NodeStatus.Problem(
             .degraded,
-            "\(count) events wait for the webhook \(key), and above \(limit.eventsMost(for: key)) the oldest are dropped\(more)",
+            "\(Self.waitingText(count, key)), and above \(limit.eventsMost(for: key)) the oldest are dropped\(more)",
             advice: advice, isAdvisory: true)
         return [problem.alerting(.webhook, about: long.keys.sorted())]
     }
@@ -236,7 +245,8 @@ package final class WebhookService: Service, LedgerWatcher {
         let more = losing.count > 1 ? " (\(losing.count) webhooks have lost events)" : ""
         return [
             .init(
-                .ok, "\(most.dropped) events for the webhook \(key) were dropped since the start\(more)",
+                .ok,
+                "\(most.dropped) events for the webhook \(Self.name(key)) were dropped since the start\(more)",
                 advice:
                     "they waited for 3 days, or exceeded `events.webhook-backlog`; see runbooks/webhooks.md")
         ]
@@ -251,7 +261,7 @@ package final class WebhookService: Service, LedgerWatcher {
         let more = failing.count > 1 ? ", and \(failing.count - 1) more fail" : ""
         return [
             .init(
-                .ok, "\(first.waiting) events wait for the webhook \(key) (\(first.failure ?? ""))\(more)",
+                .ok, "\(Self.waitingText(first.waiting, key)) (\(first.failure ?? ""))\(more)",
                 advice: "the node tries again for 3 days; see runbooks/webhooks.md")
         ]
     }

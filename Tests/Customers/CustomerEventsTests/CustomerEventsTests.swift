@@ -277,7 +277,8 @@ struct CustomerEventsTests {
     @Test(
         "Retry-After sets the pause, up to an hour",
         arguments: [
-            (429, 3, 3), (503, 300, 300), (503, .max, 3600), (429, nil, 60), (500, nil, nil), (429, 0, 1),
+            (429, 3, 3), (503, 300, 300), (503, .max, 3600), (429, nil, nil), (410, nil, 60), (500, nil, nil),
+            (429, 0, 1),
             (500, 0, nil),
         ]
             as [(Int, Int?, Int?)])

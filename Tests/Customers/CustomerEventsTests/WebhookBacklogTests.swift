@@ -101,6 +101,25 @@ struct WebhookBacklogTests {
         #expect(endpoint.all.count == 2 && service.outbox.isEmpty)
     }
 
+    @Test("a request is signed after its wait for a connection")
+    func signedLate() async throws {
+        let times = Mutex<[String]>([])
+        let most = WebhookService.Pool.failing.requestsMost
+        let service = try await start(adding: 0) { [endpoint] call, _ in
+            times.withLock { $0 += call.fields.filter { $0.name == "webhook-timestamp" }.map(\.value) }
+            return await endpoint.answer(call, .backlog)
+        }
+        let webhook = try #require(site.directory.webhook("/w"))
+        await withTaskGroup { group in
+            for _ in 0...most { group.addTask { _ = try? await service.post([], to: webhook, in: .failing) } }
+            await endpoint.change.wait(atMost: .seconds(600)) { [endpoint] in endpoint.all.count >= most }
+            cluster.clock.advance(by: .seconds(400))
+            endpoint.status.withLock { $0 = 200 }
+            endpoint.change.changed()
+        }
+        #expect(times.withLock { $0.last } == "\(cluster.clock.now.milliseconds / 1000)")
+    }
+
     @Test("a tenant leaves half of the free connections to the others")
     func shares() {
         var shares = BacklogShares()
@@ -260,6 +279,6 @@ struct WebhookBacklogTests {
         let service = try await start(adding: 151, eventsMost: 300)
         #expect(await service.attempt(queue) == .done && service.drops[.limit].value == 200)
         #expect(
-            service.problems.map(\.what) == ["200 events for the webhook /w were dropped since the start"])
+            service.problems.map(\.what) == ["200 events for the webhook w were dropped since the start"])
     }
 }

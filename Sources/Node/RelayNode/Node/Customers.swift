@@ -49,7 +49,7 @@ struct Customers: Sendable {
         webhooks = WebhookService(
             context, directory, resolver: resolver, eventsMost: configuration.events.webhookEventsMost
         ) {
-            try await clients[$1.rawValue].sendInTurn($0)
+            try await clients[$1.rawValue].sendAtOnce($0)
         }
         usage = UsageService(context, directory)
     }
