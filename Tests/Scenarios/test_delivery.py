@@ -248,3 +248,12 @@ def test_the_next_holder_of_a_daily_rate_sends_what_is_left_of_it(world):
     last = send(new)
     wait_for(lambda: "the limit of 3/d" in new.run("explain", last.id).stdout, "the limit")
     assert smarthost.count == 8
+
+
+def test_idle_connections_for_many_domains_do_not_fill_their_one_server(world):
+    node = world.node("delivery: {concurrency: {idle-reuse: 5m}}")
+    for number in range(40):
+        domain = f"shop{number}.example"
+        world.dns[domain], world.dns[f"mail.{domain}"] = {"MX": [f"10 mail.{domain}"]}, {"A": [REMOTE]}
+        world.remote.wait(node.send_until_final(f"sam@{domain}", "anna@demo.example", HOST))
+    wait_for(lambda: node.shell("ss", "-Htn", "state", "established", "dst", f"{REMOTE}:25").stdout.count("\n") in range(1, 22), "few connections")

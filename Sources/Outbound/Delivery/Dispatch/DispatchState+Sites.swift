@@ -314,6 +314,7 @@ extension DispatchState {
             let count = providerCounts[provider, default: 1] - 1
             providerCounts[provider] = count == 0 ? nil : count
         }
+        leaveServer(worker)
         workers[worker].phase = .ended
         if workers[worker].unrecordedCount == 0 { workers.remove(worker, leaving: .gone) }
     }

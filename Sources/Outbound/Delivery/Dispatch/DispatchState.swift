@@ -56,6 +56,8 @@ struct DispatchState: ~Copyable, Sendable {
     /// Open and opening connections to reachable sites.
     var reachableCount = 0
     var providerCounts: [ProviderKey: Int] = [:]
+    /// The open connections to hosts from DNS, oldest first.
+    var serverWorkers: [Server: [Int]] = [:]
     /// Sites that wait because a connection limit is reached, one queue per share.
     var waitingReachable: Deque<Int> = []
     var waitingUnknown: Deque<Int> = []

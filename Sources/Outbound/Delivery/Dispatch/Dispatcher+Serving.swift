@@ -112,9 +112,11 @@ extension Dispatcher {
             preconditionFailure("an opened session has its connection")
         }
         var now = seams.clock.now
+        let address = session.addressText
         changeWithHandles { state, handles, effects in
             handles[worker] = WorkerHandles.Handles(connection: connection)
             state.opened(worker, at: executorIndex, now: now, &effects)
+            state.connected(worker, to: address, &effects)
         }
         let messageLimit = messageLimit(of: connection, paceKey)
         while let work = await nextWork(for: worker) {

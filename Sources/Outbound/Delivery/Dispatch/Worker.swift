@@ -19,6 +19,8 @@ struct Worker: Sendable {
     var share: SiteConcurrency.Share
     var phase: Phase
     var provider: ProviderKey?
+    /// Set while it is in `serverWorkers`.
+    var server: DispatchState.Server?
     /// Set if the `Pacer` counts this connection.
     var paceKey: PaceKey?
     var startedAt = Timestamp(milliseconds: 0)

@@ -1,0 +1,33 @@
+import QueueEngine
+
+/// On shared hosting, each domain has its own MX name, so many sites are one server. It limits the connections of a client.
+extension DispatchState {
+    /// A remote address, as seen from one source address.
+    struct Server: Hashable, Sendable {
+        var address: String
+        var source: SourceAddress
+    }
+
+    /// Counts a new connection. Above the limit of one site, the oldest idle connections of other sites close.
+    mutating func connected(_ worker: Int, to address: String, _ effects: inout Effects) {
+        let site = workers[worker].site
+        guard sites[site].destination.isFromDNS else { return }
+        let server = Server(address: address, source: sites[site].source)
+        workers[worker].server = server
+        serverWorkers[server, default: []].append(worker)
+        guard let all = serverWorkers[server], all.count > settings.limits.connectionsPerSite else { return }
+        let idle = all.filter {
+            if case .idle = workers[$0].phase { workers[$0].site != site } else { false }
+        }
+        for other in idle.prefix(all.count - settings.limits.connectionsPerSite) {
+            leaveServer(other)
+            close(other, &effects)
+        }
+    }
+
+    mutating func leaveServer(_ worker: Int) {
+        guard let server = workers[worker].server.take() else { return }
+        serverWorkers[server]?.removeAll { $0 == worker }
+        if serverWorkers[server]?.isEmpty == true { serverWorkers[server] = nil }
+    }
+}
