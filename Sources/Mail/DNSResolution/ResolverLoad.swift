@@ -73,7 +73,7 @@ struct ResolverLoad: Sendable {
     /// Of zones that work. Both are halved in each interval.
     private var (answerCount, stallCount) = (0, 0)
     private var stalled: Set<Int> = []
-    /// Zones that once worked and have stalled since the last answer of any zone.
+    /// Zones that have stalled since the last answer of any zone. While DNS is up, only those that once worked count.
     private var silentZones: Set<Int> = []
     private var probes: (first: Instant, last: Instant)?
     private var lastAnswer, lastPromptAnswer, lastBurst, lastQueue, firstLoss, lastLoss, lastRepeat: Instant?
@@ -106,8 +106,11 @@ struct ResolverLoad: Sendable {
     mutating func stalled(zone: Int, hasFailed: Bool = false, now: Instant) {
         // On a quiet node, the retries for a zone that never answers must not prolong an overload.
         if isSwamped(now: now), isRecent(lastQueue, now) || zones.value(zone) != nil { noteLoss(at: now) }
-        guard let known = zones.value(zone) else { return }
-        if silentZones.count < Self.stalledZonesLeast { silentZones.insert(zone) }
+        let known = zones.value(zone)
+        if silentZones.count < Self.stalledZonesLeast, known != nil || !isUp(now: now) {
+            silentZones.insert(zone)
+        }
+        guard let known else { return }
         zones.set(
             zone, Zone(answeredAt: known.answeredAt, hasStalled: true, silentSince: known.silentSince ?? now))
         guard isRecent(known.answeredAt, now) else { return }

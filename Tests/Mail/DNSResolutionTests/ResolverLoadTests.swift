@@ -18,6 +18,13 @@ import Testing
 
     private func at(_ seconds: Int) -> LookupTime { start + .seconds(seconds) }
 
+    @Test("a node that has never had an answer probes too")
+    func neverAnswered() {
+        var fresh = load(lookups: 0, stalled: [1, 2, 3])
+        let probes = fresh.takeProbe(now: at(2))
+        #expect(probes && fresh.condition(now: at(2) + ResolverLoad.silenceReported) == .down)
+    }
+
     @Test("DNS counts as down if several zones that worked and a probe are silent, until any answer comes")
     func condition() {
         #expect(load(stalled: [1, 2, 3]).condition(now: at(10)) == .overloaded)
