@@ -59,7 +59,9 @@ extension QueueSummary {
             case .domain: return Set(waiting.map { $0.domain.lowercased() })
             case .sender: return [entry.sender.isEmpty ? "<>" : entry.sender]
             case .state: return [entry.stateText]
-            case .reply: return Set(waiting.map { $0.lastReply ?? entry.obstacle ?? "not tried" })
+            case .reply:
+                let untried = entry.state == .active ? "being delivered" : "not tried"
+                return Set(waiting.map { $0.lastReply ?? entry.obstacle ?? untried })
             }
         }
 

@@ -125,6 +125,12 @@ struct ValueTests {
         #expect(summary.total.messages == 2 && summary.total.octets == 20)
         #expect(summary.rows[0].ages == [1, 0, 0, 0, 0, 1])
         #expect(summary.rows[0].held == 1 && summary.rows[0].deferred == 1)
+
+        var byReply = QueueSummary.Builder(by: .reply, now: now)
+        for state in [QueueEntry.State.active, .waiting] {
+            byReply.add(entry(["a@x.example"], minutes: 1, state))
+        }
+        #expect(byReply.summary().rows.map(\.key) == ["being delivered", "not tried"])
         #expect(builder.summary(limit: 1).rows.count == 1)
     }
 }

@@ -21,7 +21,7 @@ package struct Scheduler: Sendable {
     package private(set) var readyCount = 0
     package private(set) var heldCount = 0
     package private(set) var inFlightCount = 0
-    /// Of all entries: a message for several domains counts for each.
+    /// A message for several domains counts once.
     package private(set) var octets = 0
     package private(set) var shares = ShareTable()
 
@@ -95,7 +95,6 @@ package struct Scheduler: Sendable {
         record.priority = terms.priority
         record.failures = UInt16(clamping: failures)
         record.place = .inFlight
-        octets += Int(record.sizeOctets)
         record.share = shares.number(of: terms.share)
         let slot = table.insert(record)
         if let part = terms.recipients { parts[slot] = part }
@@ -105,6 +104,7 @@ package struct Scheduler: Sendable {
         } else {
             table[slot].sibling = slot
             index.insert(slot, in: table)
+            octets += Int(record.sizeOctets)
         }
         domains.entryAdded(number)
         shares.count(record, by: 1, isOnly: isOnly(slot))
@@ -446,9 +446,9 @@ package struct Scheduler: Sendable {
     private mutating func remove(_ slot: Slot) -> Bool {
         let next = table[slot].sibling
         let isLast = next == slot
-        octets -= Int(table[slot].sizeOctets)
         shares.count(table[slot], by: -1, isOnly: isLast)
         if isLast {
+            octets -= Int(table[slot].sizeOctets)
             goneWhileRebuilding?.insert(table[slot].id)
             index.remove(slot, in: table)
         } else {

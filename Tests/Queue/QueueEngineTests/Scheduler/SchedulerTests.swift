@@ -284,7 +284,7 @@ struct SchedulerTests {
         for (number, entries) in model { #expect(Set(scheduler.slots(of: id(number))) == Set(entries.keys)) }
     }
 
-    @Test("the oldest message is known, and the octets of all entries")
+    @Test("the oldest message is known, and each message's octets count once")
     func oldest() {
         var scheduler = Scheduler()
         #expect(scheduler.oldest(in: 0..<scheduler.slotEnd) == nil)
@@ -294,11 +294,13 @@ struct SchedulerTests {
                 scheduler.add(id, terms: terms(), domain: Domain(domain), due: nil, now: start)
             }
         }
-        #expect(scheduler.octets == 6 * 4096)
+        #expect(scheduler.octets == 3 * 4096)
         #expect(scheduler.oldest(in: 0..<scheduler.slotEnd) == start + .seconds(3))
         #expect(scheduler.oldest(in: 4..<6) == start + .seconds(8))
         while let slot = scheduler.take(from: DomainIndex(rawValue: 0)) { scheduler.finish(slot) }
         #expect(scheduler.octets == 3 * 4096)
+        while let slot = scheduler.take(from: DomainIndex(rawValue: 1)) { scheduler.finish(slot) }
+        #expect(scheduler.octets == 0)
     }
 }
 
