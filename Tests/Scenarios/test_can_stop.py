@@ -66,3 +66,11 @@ def test_it_names_what_two_members_would_lose_or_refuse(world):
 def test_it_warns_that_one_of_two_members_refuses_mail_that_needs_a_copy(world):
     node, _ = world.cluster(2, "copies: require")
     assert "`copies: require` gets 451" in await_consent(node)
+
+
+def test_it_warns_of_a_tenant_whose_mail_needs_a_copy(world):
+    node, _ = world.cluster(2)
+    assert "`copies: require`" not in await_consent(node)
+    node.must("delegate", "--reason", "scenario")
+    node.must("tenant", "add", "acme", "copies=require")
+    assert "`copies: require` gets 451" in await_consent(node)

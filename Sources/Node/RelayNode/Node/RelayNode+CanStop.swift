@@ -3,6 +3,7 @@ import Agreement
 import ClusterInterface
 import ClusterNode
 import ClusterSharing
+import CustomerObjects
 import Delivery
 import EtcdService
 import LocalMail
@@ -68,11 +69,7 @@ extension RelayNode {
             notes.append(
                 .init(.ok, text + "; unless an address floats, that mail waits while the node is stopped"))
         }
-        let configuration = inForce.withLock { $0.plan.configuration }
-        if configuration.copies == .require
-            || configuration.listeners.contains(where: { $0.copies == .require }),
-            cluster.sharing.livingOthers.count == 1
-        {
+        if cluster.sharing.livingOthers.count == 1, anyMailRequiresCopy {
             notes.append(.init(.ok, "while this node is stopped, mail with `copies: require` gets 451"))
         }
         if case let count = spoolPickup.waitingCount, count > 0 {
@@ -85,5 +82,13 @@ extension RelayNode {
                 ))
         }
         return notes
+    }
+
+    private var anyMailRequiresCopy: Bool {
+        let (configuration, directory) = (inForce.withLock { $0.plan.configuration }, customers.directory)
+        return configuration.copies == .require || configuration.listeners.contains { $0.copies == .require }
+            || directory.records(of: .tenant).contains {
+                directory.copies(ofTenant: $0.name).flatMap(CopyPolicy.init) == .require
+            }
     }
 }
