@@ -11,7 +11,13 @@ package struct Folder: Sendable {
         guard let listing = opendir(path) else { throw .last }
         defer { closedir(listing) }
         var names: [String] = []
-        while let item = readdir(listing) {
+        while true {
+            // Only errno tells an error from the end.
+            errno = 0
+            guard let item = readdir(listing) else {
+                guard errno == 0 else { throw .last }
+                break
+            }
             // The entry may be shorter than the type of `d_name`.
             let start = UnsafeRawPointer(item) + (MemoryLayout<dirent>.offset(of: \.d_name) ?? 0)
             names.append(String(cString: start.assumingMemoryBound(to: CChar.self)))

@@ -42,7 +42,8 @@ package final class ConfigurationService: Service {
         var settled: UInt64 = 0
         /// Why the ordered version is not here yet.
         var delay: String?
-        var history: [ConfigurationState.Change]
+        var history: [ConfigurationState.Change] = []
+        var isHistoryLoaded = false
         /// Versions that were stored lately and have no order yet.
         var staged: [String] = []
         /// The version with this node's local changes, and the changed files. Nil without any.
@@ -74,7 +75,8 @@ package final class ConfigurationService: Service {
 
     package init(_ context: ServiceContext, shelf: ConfigurationShelf, choice: ConfigurationShelf.Choice) {
         (self.context, self.shelf) = (context, shelf)
-        state = Mutex(State(choice: choice, history: (try? shelf.record("history")) ?? []))
+        state = Mutex(State(choice: choice))
+        loadHistory()
         answerCalls()
     }
 
@@ -216,9 +218,25 @@ package final class ConfigurationService: Service {
         state.withLock { ($0.choice, $0.settled) = (choice, wanted.order.number) }
     }
 
+    /// Until this succeeds, the stored history is not replaced, and no version is deleted.
+    @discardableResult
+    private func loadHistory() -> Bool {
+        if state.withLock({ $0.isHistoryLoaded }) { return true }
+        let stored: [ConfigurationState.Change]
+        do { stored = try shelf.record("history", ifDamaged: []) ?? [] } catch { return false }
+        state.withLock { state in
+            let known = Set(state.history.map(\.number))
+            state.history = (state.history + stored.filter { !known.contains($0.number) }).sorted {
+                $0.number > $1.number
+            }
+            state.isHistoryLoaded = true
+        }
+        return true
+    }
+
     /// Adds new orders to the history.
     private func record() {
-        let (members, now) = (context.cluster.members, context.clock())
+        let (members, now, isLoaded) = (context.cluster.members, context.clock(), loadHistory())
         let history = state.withLock { state -> [ConfigurationState.Change]? in
             let new = state.orders.values.filter { each in
                 each.scope != .proposal && !state.history.contains { $0.number == each.order.number }
@@ -237,13 +255,16 @@ package final class ConfigurationService: Service {
             return new.isEmpty ? nil : state.history
         }
         guard let history else { return }
-        try? shelf.write(history, as: "history")
+        if isLoaded { try? shelf.write(history, as: "history") }
         if let newest = history.first, newest.canary != nil { ignoreFiles(ofTrial: newest.version) }
     }
 
-    func pruneUnused() { prune(using: [choice.version, (try? shelf.choice())?.version ?? ""]) }
+    func pruneUnused() {
+        if let stored = try? shelf.choice() { prune(using: [choice.version, stored.version]) }
+    }
 
     private func prune(using used: Set<String>) {
+        guard loadHistory() else { return }
         let kept = state.withLock { $0.history.map(\.version) + $0.orders.values.map(\.version) + $0.staged }
         shelf.prune(keeping: Set(kept), using: used)
     }

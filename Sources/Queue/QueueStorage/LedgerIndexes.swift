@@ -51,8 +51,10 @@ final class LedgerIndexes: Sendable {
     /// - Returns: Whether each table has an index now.
     @discardableResult
     func update(_ goOn: (_ missing: Int) -> Bool) -> Bool {
-        let files = Set(directory.files.filter { $0.hasSuffix(".index") || $0.contains(".index.") })
-        guard let tables = try? database.read({ tables(in: $0) }) else { return false }
+        guard let names = try? directory.files, let tables = try? database.read({ tables(in: $0) }) else {
+            return false
+        }
+        let files = Set(names.filter { $0.hasSuffix(".index") || $0.contains(".index.") })
         for name in files.subtracting(tables.map(\.indexName)) { unlink("\(directory.path)/\(name)") }
         let labels = Set(tables.map(\.label))
         firstIDs.withLock { $0 = $0.filter { labels.contains($0.key) } }

@@ -24,7 +24,7 @@ struct LogCut {
 
     /// The store was opened: what its logs held is in tables.
     mutating func opened(_ database: Database) {
-        let newest = logs.last
+        let newest = try? logs.last
         firstLog = newest?.number ?? 0
         syncedEnd = newest.map { Witness.Note(number: $0.number, octets: directory.size(of: $0.name) ?? 0) }
         lastChange = database.latestChange
@@ -46,7 +46,7 @@ struct LogCut {
     func run() throws(DatabaseError) {
         var seen: UInt64 = 0
         var isCut = false
-        for (number, name) in logs where number >= firstLog {
+        for (number, name) in try logs where number >= firstLog {
             if isCut {
                 try shorten(name, to: 0)
                 continue
@@ -67,9 +67,15 @@ struct LogCut {
     // MARK: How it is done
 
     private var logs: [(number: UInt64, name: String)] {
-        directory.files.compactMap { name in
-            guard name.hasSuffix(".log"), let number = StoreDirectory.number(of: name) else { return nil }
-            return (number, name)
+        get throws(DatabaseError) {
+            let files: [String]
+            do { files = try directory.files } catch {
+                throw .other("cannot search the logs for failed writes: \(error)")
+            }
+            return files.compactMap { name in
+                guard name.hasSuffix(".log"), let number = StoreDirectory.number(of: name) else { return nil }
+                return (number, name)
+            }
         }
     }
 

@@ -20,7 +20,7 @@ struct NewestLog: ~Copyable {
     mutating func name() -> String? {
         if isWatching, readEvents(), let known, directory.size(of: known) != nil { return known }
         listingCount += 1
-        known = directory.files.last { Self.number(ofLog: $0) != nil }
+        known = try? directory.files.last { Self.number(ofLog: $0) != nil }
         return known
     }
 

@@ -39,7 +39,7 @@ struct OpenExamination {
         _ finding: StoreFinding?, ifListed isListed: (Manifest) -> Bool
     ) throws(StoreOpenError) {
         guard let finding else { return }
-        guard !finding.isShortage else { throw StoreOpenError(finding) }
+        guard finding.isDamage else { throw StoreOpenError(finding) }
         if let manifest = try manifest(), isListed(manifest) { health.found(finding) }
     }
 

@@ -23,8 +23,7 @@ extension RocksQueue {
         var result = StoreVerification()
         let manifest: Manifest
         do throws(StoreOpenError) {
-            let files = directory.files
-            guard !files.isEmpty, try directory.inspect(mayCreate: false) != nil else { return result }
+            try directory.inspect(mayCreate: false)
             manifest = try directory.manifest(named: try directory.currentManifest())
         } catch {
             guard case .damaged(let file, let detail) = error else { throw error }
@@ -53,6 +52,7 @@ extension RocksQueue {
             if let finding { findings.append(finding) }
         }
         result.findings += findings
+        if let unread = result.findings.first(where: { !$0.isDamage }) { throw StoreOpenError(unread) }
         result.tables = manifest.tables.count
         result.blobFiles = manifest.blobs.count
         result.octets = read
@@ -63,7 +63,7 @@ extension RocksQueue {
 extension StoreDirectory {
     /// Compares every checksum in the logs that still count; how many there are.
     fileprivate func checkLogs(of manifest: Manifest) throws(StoreOpenError) -> Int {
-        let logs = logs(of: manifest, among: files)
+        let logs = try logs(of: manifest, among: files)
         var inspection = LogInspection(.writeAhead, checksAll: true)
         try inspect(logs, by: &inspection)
         return logs.count

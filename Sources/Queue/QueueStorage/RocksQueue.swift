@@ -61,8 +61,10 @@ package final class RocksQueue: CopyStore {
             witness: witness, directory: folder, epoch: state.epoch.number, openedAt: now
         ) { () throws(DatabaseError) in
             do throws(StoreOpenError) { try folder.inspect(mayCreate: false) } catch {
-                if case .failed(let detail) = error { throw .other(detail) }
-                throw .damaged("Corruption: \(error)")
+                switch error {
+                case .failed(let detail), .inaccessible(let detail): throw .other(detail)
+                default: throw .damaged("Corruption: \(error)")
+                }
             }
             return try Database(directory: folder.path, options: options, recovery: .tolerateCorruptedTail)
         }

@@ -12,7 +12,7 @@ extension StoreDirectory {
     /// RocksDB calls a table of a later format corrupt. Throws if it refused an intact table for that reason.
     func checkRefusal(_ error: DatabaseError) throws(StoreOpenError) {
         guard error.detail.contains("unsupported format_version") else { return }
-        for name in files where name.hasSuffix(".sst") {
+        for name in try files where name.hasSuffix(".sst") {
             guard let table = try? TableFile(FileWindow("\(path)/\(name)")) else { continue }
             if table.footer.format != TableFooter.formatWritten { throw .unsupportedByLibrary(file: name) }
         }

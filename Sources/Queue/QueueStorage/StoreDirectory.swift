@@ -1,4 +1,5 @@
 import Glibc
+import SmallFiles
 import StoreFiles
 
 /// The store's directory. It is checked before RocksDB opens it, because RocksDB silently recreates missing
@@ -18,17 +19,15 @@ struct StoreDirectory: Sendable {
 
     /// Names of the files in it, in order.
     var files: [String] {
-        guard let stream = opendir(path) else { return [] }
-        defer { closedir(stream) }
-        var names: [String] = []
-        while let entry = readdir(stream) {
-            let name = withUnsafePointer(to: &entry.pointee.d_name) {
-                $0.withMemoryRebound(to: CChar.self, capacity: 256) { String(cString: $0) }
+        get throws(StoreOpenError) {
+            let names: [String]
+            do { names = try Folder(path).names() } catch {
+                guard case .system(let code) = error else { throw .failed(detail: "\(path): \(error)") }
+                throw StoreOpenError(reading: path, FileContent.Failure(code: code))
             }
-            if name != "." && name != ".." { names.append(name) }
+            // By length first: a number may grow beyond its usual six digits.
+            return names.sorted { $0.utf8.count != $1.utf8.count ? $0.utf8.count < $1.utf8.count : $0 < $1 }
         }
-        // By length first: a number may grow beyond its usual six digits.
-        return names.sorted { $0.utf8.count != $1.utf8.count ? $0.utf8.count < $1.utf8.count : $0 < $1 }
     }
 
     /// `000012.sst` and `MANIFEST-000012` are 12.
@@ -44,7 +43,8 @@ struct StoreDirectory: Sendable {
     }
 
     var marker: StoreMarker? {
-        guard let octets = try? FileContent("\(path)/\(StoreMarker.fileName)") else { return nil }
+        guard size(of: StoreMarker.fileName) != nil else { return nil }
+        guard let octets = try? FileContent("\(path)/\(StoreMarker.fileName)") else { return .restore }
         return octets.withOctets { StoreMarker(parsing: String(decoding: $0, as: UTF8.self)) }
     }
 
@@ -59,8 +59,7 @@ struct StoreDirectory: Sendable {
     /// - Returns: what the store consists of; nil: there is none yet.
     @discardableResult
     func inspect(mayCreate: Bool) throws(StoreOpenError) -> Manifest? {
-        let files = files
-        if files.isEmpty { try checkAccess(to: ["."]) }
+        let files = try files
         if mayCreate, isUnused(files) { return nil }
         guard files.contains("CURRENT") else {
             if let orphan = orphan(among: files) {
@@ -78,11 +77,14 @@ struct StoreDirectory: Sendable {
 
     /// Throws if this process cannot open a file that may be intact.
     func checkAccess(to names: [String]) throws(StoreOpenError) {
-        for name in names {
-            do throws(FileContent.Failure) { _ = try FileWindow("\(path)/\(name)") } catch {
-                if error.isShortage { throw StoreOpenError(StoreFinding(file: name, error: error)) }
-                if error.isDenied { throw .failed(detail: "\(path)/\(name): \(error)") }
-            }
+        for name in names { _ = try window(of: name) }
+    }
+
+    /// Nil if the file is missing, or the disk fails.
+    func window(of name: String) throws(StoreOpenError) -> FileWindow? {
+        do { return try FileWindow("\(path)/\(name)") } catch {
+            guard error.remedy == nil else { throw StoreOpenError(reading: name, error) }
+            return nil
         }
     }
 
@@ -91,6 +93,7 @@ struct StoreDirectory: Sendable {
         !files.contains { name in
             name == Witness.fileName || name.hasSuffix(".sst") || name.hasSuffix(".blob")
                 || name.hasSuffix(".log") && size(of: name) != 0
+                || name.hasPrefix("MANIFEST-") && (try? manifest(named: name)) != nil
         }
     }
 
@@ -117,7 +120,7 @@ struct StoreDirectory: Sendable {
         let witnessed = Witness.notes(in: path).manifest
         guard size(of: name) != nil, witnessed.map({ number >= $0.number }) ?? true else {
             // The other manifests show whether CURRENT is wrong or its manifest is missing.
-            let others = files.filter { $0.hasPrefix("MANIFEST-") }
+            let others = try files.filter { $0.hasPrefix("MANIFEST-") }
             guard others.isEmpty else {
                 throw .damaged(file: "CURRENT", detail: "it names \(name), but \(others.last!) exists")
             }
@@ -153,7 +156,7 @@ struct StoreDirectory: Sendable {
         } catch let error as FileContent.Failure where error.isMissing {
             throw .damaged(file: name, detail: "it is missing")
         } catch {
-            throw .failed(detail: "\(name): \(error)")
+            throw StoreOpenError(reading: name, error)
         }
     }
 
@@ -201,10 +204,14 @@ struct StoreDirectory: Sendable {
 extension StoreOpenError {
     init(_ finding: StoreFinding) {
         self =
-            finding.isShortage
-            ? .failed(
-                detail: "\(finding); raise the limit of open files (LimitNOFILE, ulimit -n) or of memory")
-            : .damaged(file: finding.file, detail: finding.detail)
+            finding.isDamage
+            ? .damaged(file: finding.file, detail: finding.detail) : .inaccessible(detail: "\(finding)")
+    }
+
+    /// For an error that shows no damage.
+    init(reading file: String, _ error: any Error) {
+        let finding = StoreFinding(file: file, error: error)
+        self = finding.isDamage ? .failed(detail: "\(finding)") : .inaccessible(detail: "\(finding)")
     }
 
     init(_ error: DatabaseError, directory: String) {

@@ -16,7 +16,9 @@ package enum StoreOpenError: Error, Sendable, Equatable {
     case missing(directory: String)
     /// The disk is too full to open the store: this changes nothing in it, and may be tried again.
     case noSpace(directory: String, detail: String)
-    /// The disk or the system said no.
+    /// The limits or rights of this process prevent reading. The store may be intact.
+    case inaccessible(detail: String)
+    /// Any other error of the disk or the system.
     case failed(detail: String)
 }
 
@@ -41,6 +43,8 @@ extension StoreOpenError: CustomStringConvertible {
             "there is no store in \(directory)"
         case .noSpace(let directory, let detail):
             "not enough disk space to open the store in \(directory): \(detail). Free some space on this file system"
+        case .inaccessible(let detail):
+            "the store could not be read: \(detail)"
         case .failed(let detail):
             "the store could not be opened: \(detail)"
         }

@@ -11,18 +11,21 @@ package final class FileContent: @unchecked Sendable {
 
         package init(description: String) { self.description = description }
 
+        package init(code: Int32) { (description, self.code) = (String(cString: strerror(code)), code) }
+
         /// The last error of a system call on this thread.
-        package static func last() -> Failure {
-            let code = errno
-            var failure = Failure(description: String(cString: strerror(code)))
-            failure.code = code
-            return failure
-        }
+        package static func last() -> Failure { Failure(code: errno) }
 
         package var isMissing: Bool { code == ENOENT }
-        /// The process is out of file descriptors or memory. The file may be intact.
-        package var isShortage: Bool { [EMFILE, ENFILE, ENOMEM].contains(code) }
-        package var isDenied: Bool { [EACCES, EPERM].contains(code) }
+
+        /// Set if the cause is in the limits or rights of this process, so that the file may be intact.
+        package var remedy: String? {
+            switch code {
+            case EMFILE, ENFILE, ENOMEM: "raise the limit of open files (LimitNOFILE, ulimit -n) or of memory"
+            case EACCES, EPERM: "check the owner and the mode, and which user runs this"
+            default: nil
+            }
+        }
     }
 
     package init(_ path: String) throws(Failure) {

@@ -6,8 +6,8 @@ package struct StoreFinding: Error, Sendable, Hashable {
     package var detail: String
     /// The message that they belong to, where that is known.
     package var id: QueueID?
-    /// The file could not be checked, because the process is out of file descriptors or memory.
-    package private(set) var isShortage = false
+    /// False if the limits or rights of this process have prevented the check. `detail` then has the remedy.
+    package private(set) var isDamage = true
 
     package init(file: String, detail: String, id: QueueID? = nil) {
         self.file = file
@@ -16,8 +16,9 @@ package struct StoreFinding: Error, Sendable, Hashable {
     }
 
     package init(file: String, error: any Error) {
-        self.init(file: file, detail: "\(error)")
-        isShortage = (error as? FileContent.Failure)?.isShortage == true
+        let remedy = (error as? FileContent.Failure)?.remedy
+        self.init(file: file, detail: "\(error)" + (remedy.map { "; \($0)" } ?? ""))
+        isDamage = remedy == nil
     }
 }
 

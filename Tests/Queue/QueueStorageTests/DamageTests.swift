@@ -157,6 +157,16 @@ import Testing
         #expect(try queue.all().isEmpty && queue.intakeRefusal == nil)
     }
 
+    @Test("a store of which only the manifest is left does not open as a new one")
+    func onlyManifest() throws {
+        let store = try DamagedStore()
+        try store.flush()
+        for file in store.scratch.files where !file.hasPrefix("MANIFEST-") {
+            unlink(store.scratch.store + "/" + file)
+        }
+        #expect(throws: StoreOpenError.self) { try RocksQueue.openSample(store.scratch).close() }
+    }
+
     @Test("a flush that a kill broke off costs nothing, even where the manifest is lost as well")
     func repairsBrokenFlushes() throws {
         let store = try DamagedStore()

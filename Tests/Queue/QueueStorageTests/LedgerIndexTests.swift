@@ -42,7 +42,7 @@ import Testing
     }
 
     private func files(of queue: RocksQueue) -> [String] {
-        queue.folder.files.filter { $0.contains(".index") }.map { scratch.store + "/" + $0 }
+        scratch.files.filter { $0.contains(".index") }.map { scratch.store + "/" + $0 }
     }
 
     @Test("lines in memory and in overlapping tables, as after a handover, are found last first")

@@ -109,7 +109,7 @@ struct ListFileWatch {
         defer { versions.seen = version }
         // A file that changed since the last poll may be half written.
         guard version == versions.seen ?? version, version != versions.read else { return }
-        let isFirst = exchange(&versions.read, with: version) == nil
+        let earlier = exchange(&versions.read, with: version)
         if isMissing { return replica.update(nil, modified: nil) }
         do {
             let octets = try SmallFile(list.path).read(limitOctets: ListFile.octetsLongest)
@@ -117,9 +117,11 @@ struct ListFileWatch {
                 Timestamp(seconds: Int64(status.st_mtim.tv_sec)) + .nanoseconds(status.st_mtim.tv_nsec)
             let file = try octets == list.file?.octets ? list.file : ListFile(octets)
             // A file that is dated ahead must not become the newest one again at each start.
-            let offered = isFirst ? replica.offeredTime(of: file) : nil
+            let offered = earlier == nil ? replica.offeredTime(of: file) : nil
             replica.update(file, modified: offered ?? min(modified, now))
         } catch {
+            // An error of the system can end without a change of the file.
+            if case SmallFileError.system = error { versions.read = earlier }
             replica.report(fileProblem: "\(list.path): \(error)")
         }
     }

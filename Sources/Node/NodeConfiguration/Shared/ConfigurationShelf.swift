@@ -53,13 +53,25 @@ package struct ConfigurationShelf: Sendable {
     }
 
     /// Nil if the file does not exist.
-    package func record<Value: Decodable>(_ name: String) throws(NodeError) -> Value? {
-        guard access("\(path)/\(name)", F_OK) == 0 || errno != ENOENT else { return nil }
-        do {
-            let octets = try SmallFile("\(path)/\(name)").read(limitOctets: Self.recordOctetsMost)
-            return try JSONDecoder().decode(Value.self, from: Data(octets))
-        } catch {
-            throw NodeError("\(path)/\(name) cannot be read; remove it, and the node fetches it again")
+    package func record<Value: Decodable>(
+        _ name: String, ifDamaged substitute: Value? = nil
+    ) throws(NodeError) -> Value? {
+        guard let octets = try read(name, limitOctets: Self.recordOctetsMost) else { return nil }
+        if let value = (try? JSONDecoder().decode(Value.self, from: Data(octets))) ?? substitute {
+            return value
+        }
+        let effect =
+            name == Self.changesName
+            ? "repeat the changes that only this node had" : "the node fetches it again"
+        throw NodeError("\(path)/\(name) is damaged; remove it, and \(effect)")
+    }
+
+    private func read(_ name: String, limitOctets: Int) throws(NodeError) -> [UInt8]? {
+        do { return try SmallFile("\(path)/\(name)").read(limitOctets: limitOctets) } catch {
+            guard error == .system(errno: ENOENT) else {
+                throw NodeError("\(path)/\(name) cannot be read: \(error)")
+            }
+            return nil
         }
     }
 
@@ -75,16 +87,26 @@ package struct ConfigurationShelf: Sendable {
         return version
     }
 
-    /// Nil if it is missing or damaged.
-    package func octets(of version: String) -> [UInt8]? {
+    /// Nil if it is missing, damaged or unreadable.
+    package func octets(of version: String) -> [UInt8]? { try? checkedOctets(of: version) }
+
+    private func checkedOctets(of version: String) throws(NodeError) -> [UInt8]? {
         guard version.utf8.count == 64, version.allSatisfy(\.isHexDigit) else { return nil }
-        let octets = try? SmallFile("\(path)/\(version).json").read(
-            limitOctets: ConfigurationBundle.octetsMost)
+        let octets = try read(version + ".json", limitOctets: ConfigurationBundle.octetsMost)
         return octets.flatMap { ConfigurationBundle.version(of: $0) == version ? $0 : nil }
     }
 
     package func bundle(_ version: String) -> ConfigurationBundle? {
         octets(of: version).flatMap(ConfigurationBundle.init)
+    }
+
+    package func requireBundle(_ version: String) throws(NodeError) -> ConfigurationBundle {
+        guard let bundle = try checkedOctets(of: version).flatMap(ConfigurationBundle.init) else {
+            throw NodeError(
+                "the configuration \(version.prefix(12)) is missing or damaged; "
+                    + "remove this directory, and the node fetches it again")
+        }
+        return bundle
     }
 
     /// Writes the bundle's files, and returns their paths by the names in the bundle.
@@ -111,8 +133,9 @@ package struct ConfigurationShelf: Sendable {
 
     /// Deletes the bundles that are not `kept`, and the unpacked files of those that are not `used`.
     package func prune(keeping kept: Set<String>, using used: Set<String>) {
-        guard let changes = try? localChanges() else { return }
-        let folders = used.compactMap(bundle).flatMap {
+        guard let changes = try? localChanges(), let bundles = try? used.subtracting([""]).map(requireBundle)
+        else { return }
+        let folders = bundles.flatMap {
             changes.applied(to: $0).inputs.map { Self.folder($0, $1) }
         }
         let wanted = Set(folders + kept.union(used).map { $0 + ".json" })

@@ -73,16 +73,11 @@ package struct ConfigurationSource: Sendable {
         _ choice: ConfigurationShelf.Choice, from shelf: ConfigurationShelf, with changes: LocalChanges? = nil
     ) throws(ConfigurationError) -> Configuration {
         guard !choice.version.isEmpty else { return try loadOwn() }
-        guard let bundle = shelf.bundle(choice.version) else {
-            throw Configuration.failure(
-                shelf.path,
-                "the configuration \(choice.version.prefix(12)) is missing or damaged; "
-                    + "remove this directory, and the node fetches it again")
-        }
-        let places: [String: String]
-        do { places = try shelf.unpack((changes ?? shelf.localChanges()).applied(to: bundle)) } catch {
-            throw Configuration.failure(shelf.path, "\(error)")
-        }
+        let (bundle, places): (ConfigurationBundle, [String: String])
+        do {
+            bundle = try shelf.requireBundle(choice.version)
+            places = try shelf.unpack((changes ?? shelf.localChanges()).applied(to: bundle))
+        } catch { throw Configuration.failure(shelf.path, "\(error)") }
         var (files, directory) = (ConfigurationFiles.system, Configuration.directory(of: bundle.path))
         // A file that is not in the bundle must not be taken from a directory of the same name on this machine.
         let below = bundle.withoutFiles

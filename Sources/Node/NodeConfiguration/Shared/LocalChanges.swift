@@ -72,8 +72,8 @@ package struct LocalChanges: Codable, Sendable, Equatable {
             let (content, shared) = (try? copy.read(), bundle.inputs[copy.name] ?? [:])
             // `chappe account` always writes a comment. An empty file comes from a new installation.
             if seen[copy.path] == nil || copy.kind == .accounts && content?[""]?.isEmpty == true {
-                seen[copy.path] = Seen(
-                    content: .init(content ?? shared, copy.kind), wasUsed: content == shared)
+                // An unreadable copy may be old, so it gets its record when it can be read.
+                seen[copy.path] = content.map { Seen(content: .init($0, copy.kind), wasUsed: $0 == shared) }
             } else if let edit = content.flatMap({ edit(of: copy, $0) }),
                 edit.applied(to: shared, copy.kind, overrides: true) == shared
             {
@@ -201,6 +201,9 @@ package struct LocalChanges: Codable, Sendable, Equatable {
     ) throws {
         let (content, current) = (try copy.read(), used.inputs[copy.name] ?? [:])
         let advice = "to use this copy, run `chappe config apply\(copy.kind.isCredential ? " --exact" : "")`"
+        if seen[copy.path] == nil {
+            seen[copy.path] = Seen(content: .init(content, copy.kind), wasUsed: content == current)
+        }
         guard let edit = edit(of: copy, content) else {
             if content != current, content.values.contains(where: { !$0.isEmpty }) {
                 rest.warnings.append(

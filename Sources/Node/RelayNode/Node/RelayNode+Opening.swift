@@ -78,7 +78,8 @@ extension RelayNode {
         let shelf = ConfigurationShelf(dataDirectory: bound.dataDirectory)
         do {
             let choice = try shelf.choice()
-            guard let bundle = shelf.bundle(choice.version) else { return try shelf.keep(LocalChanges()) }
+            guard !choice.version.isEmpty else { return try shelf.keep(LocalChanges()) }
+            let bundle = try shelf.requireBundle(choice.version)
             var stored = try shelf.localChanges()
             stored.follow(bundle, ownFile: source.path)
             try shelf.keep(stored)

@@ -44,7 +44,7 @@ struct NewerData {
     }
 
     static func isDamage(_ error: any Error) -> Bool {
-        // The store also calls a file damaged that this process cannot open.
+        // RocksDB can call a file corrupt that this process cannot open.
         let isOwnFault = [EACCES, EMFILE, ENFILE, ENOMEM].contains {
             "\(error)".contains(String(cString: strerror($0)))
         }

@@ -104,7 +104,7 @@ struct RepairPlace {
     /// An empty folder; what a repair left that did not come to its end goes.
     func prepare() throws(StoreOpenError) {
         if let left = try? StoreDirectory(path, create: false) {
-            for name in left.files { unlink("\(path)/\(name)") }
+            for name in try left.files { unlink("\(path)/\(name)") }
             rmdir(path)
         }
         guard mkdir(path, 0o700) == 0 else {

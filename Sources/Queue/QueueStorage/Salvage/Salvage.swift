@@ -151,7 +151,7 @@ final class Salvage {
                 return nil
             }
             do throws(StoreFinding) { _ = try octets(of: piece) } catch {
-                guard !error.isShortage else { throw StoreOpenError(error) }
+                guard error.isDamage else { throw StoreOpenError(error) }
                 lose(envelope, "its content cannot be read: \(error)")
                 return nil
             }
@@ -167,7 +167,7 @@ final class Salvage {
             var failure = error
             for twin in entry.twins {
                 do throws(StoreFinding) { return try octets(of: twin) } catch {
-                    if error.isShortage { failure = error }
+                    if !error.isDamage { failure = error }
                 }
             }
             throw failure

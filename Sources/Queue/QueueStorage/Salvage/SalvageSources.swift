@@ -22,9 +22,9 @@ struct SalvageSources {
     init(_ directory: StoreDirectory) throws(StoreOpenError) {
         self.directory = directory
         families = Self.familiesOfOurs
-        let files = directory.files
+        let files = try directory.files
         try directory.checkAccess(
-            to: [".", "CURRENT"] + files.filter { StoreDirectory.number(of: $0) != nil })
+            to: ["CURRENT"] + files.filter { StoreDirectory.number(of: $0) != nil })
         let complaint: String?
         (manifest, complaint) = try directory.bestManifest(among: files)
         try directory.checkFormats(of: manifest?.fileNames ?? files)
@@ -40,7 +40,7 @@ struct SalvageSources {
         if let finding = directory.witnessedLogDamage(firstLog: manifest?.firstLog ?? 0) {
             damages.append(finding.description)
         }
-        findTables(among: files)
+        try findTables(among: files)
         try readLogs(among: files)
         octets += files.reduce(0) { $0 + ($1.hasSuffix(".blob") ? directory.size(of: $1) ?? 0 : 0) }
     }
@@ -57,7 +57,7 @@ struct SalvageSources {
                     EntryCursor.of(window) { complain(StoreFinding(file: table.name, detail: $0)) })
             } catch {
                 let finding = StoreFinding(file: table.name, error: error)
-                guard !finding.isShortage else { throw StoreOpenError(finding) }
+                guard finding.isDamage else { throw StoreOpenError(finding) }
                 complain(finding)
             }
         }
@@ -72,7 +72,7 @@ struct SalvageSources {
         log.named.reduce(into: []) { if families[$1.key] == .envelope { $0.formUnion($1.value) } }
     }
 
-    private mutating func findTables(among files: [String]) {
+    private mutating func findTables(among files: [String]) throws(StoreOpenError) {
         for name in files where name.hasSuffix(".sst") {
             guard let number = StoreDirectory.number(of: name) else { continue }
             if let manifest {
@@ -80,7 +80,7 @@ struct SalvageSources {
                 // Ours are five; the library's own stays empty.
                 guard let family = families[table.family] else { continue }
                 tables.append((name, family))
-            } else if let family = familyNamed(in: name) {
+            } else if let family = try familyNamed(in: name) {
                 tables.append((name, family))
             } else {
                 damages.append("\(name): its column family cannot be determined")
@@ -90,8 +90,8 @@ struct SalvageSources {
         }
     }
 
-    private func familyNamed(in file: String) -> Family? {
-        guard let window = try? FileWindow("\(directory.path)/\(file)"), let table = try? TableFile(window),
+    private func familyNamed(in file: String) throws(StoreOpenError) -> Family? {
+        guard let window = try directory.window(of: file), let table = try? TableFile(window),
             let name = try? table.properties()["rocksdb.column.family.name"]
         else { return nil }
         return Family.allCases.first { Array($0.name.utf8) == name }
@@ -124,11 +124,10 @@ extension StoreDirectory {
         do throws(StoreOpenError) {
             return (try manifest(named: try currentManifest()), nil)
         } catch {
-            if case .unsupported = error { throw error }
-            if case .damaged(let file, let detail) = error {
-                complaint = "\(file): \(detail)"
-            } else {
-                complaint = "\(error)"
+            switch error {
+            case .unsupported, .inaccessible: throw error
+            case .damaged(let file, let detail): complaint = "\(file): \(detail)"
+            default: complaint = "\(error)"
             }
         }
         // One that CURRENT does not name may be older than the store: only where it cannot be another.

@@ -222,6 +222,20 @@ struct ListsAndRelaysTests {
         }
     }
 
+    @Test("a file is read again after an error of the system")
+    func readError() throws {
+        try withFolder { folder in
+            var list = LocalList(name: "own")
+            list.path = folder + "/list"
+            try Folder(list.path).create(owner: nil)
+            var watch = ListFileWatch(ListReplica(list, cluster: nil))
+            watch.poll(now: Timestamp(seconds: 0))
+            watch.replica.update(nil, modified: nil)
+            watch.poll(now: Timestamp(seconds: 0))
+            #expect(watch.replica.row.state == .failing)
+        }
+    }
+
     @Test("a file that is dated ahead keeps the time of its first offer after a restart")
     func datedAhead() async throws {
         var list = LocalList(name: "own")
