@@ -26,7 +26,7 @@ extension ServerSession {
         case .yes(let reply): accept(asked, reply, &actions)
         case .no(let reply): decline(asked, reply, &actions)
         case .excused(let reply):
-            transaction?.excuseContent()
+            excuseContent()
             // The client's RSET after each such message is no idle command.
             junkCount = 0
             if endsAfterMessage { return end(reply, &actions) }
@@ -82,7 +82,7 @@ extension ServerSession {
         case .connection: end(reply, &actions)  // RFC 5321 §3.1 would let it talk on, to hear 503 each time
         case .endOfMessage where endsAfterMessage: end(reply, &actions)
         case .recipient where !reply.isPermanent:
-            transaction?.excuseContent()
+            excuseContent()
             refuse(reply, &actions)
         case .xclient, .hello, .mail, .recipient, .endOfMessage, .authentication, .authenticationEnd:
             refuse(reply, &actions)

@@ -10,7 +10,10 @@ extension ServerSession {
         case .chunks: return refuse(.inChunks, &actions)  // RFC 3030 §2: the two are not mixed
         case .failed: return refuse(.resetFirst, &actions)
         }
-        guard transaction.recipientCount > 0 else { return refuse(.noRecipients, &actions) }  // RFC 5321 §3.3
+        guard transaction.recipientCount > 0 else {  // RFC 5321 §3.3
+            spendExcuse(on: 0, isLast: true)
+            return refuseContent(.noRecipients, &actions)
+        }
         content = ContentReader(
             lineEndsBare ? .dotsAndLineFeeds : .dots, expectedOctets: transaction.expectedOctets)
         startMessageClock(now)
@@ -40,6 +43,30 @@ extension ServerSession {
         return count
     }
 
+    // MARK: Content without a recipient
+
+    /// A smaller chunk counts as this size, which limits the number of excused refusals.
+    static let excusedChunkOctetsLeast = 16 << 10
+
+    /// A client that pipelines has sent DATA or its chunks before it sees the reply to RCPT. One such message is no error.
+    mutating func excuseContent() {
+        guard transaction?.excusedOctets == nil else { return }
+        transaction?.excusedOctets = max(settings.limits.messageOctets, Self.excusedChunkOctetsLeast)
+    }
+
+    private mutating func spendExcuse(on size: UInt64, isLast: Bool) {
+        guard let before = transaction?.excusedOctets, before >= 0 else { return }
+        let left = before - max(Int(clamping: size), Self.excusedChunkOctetsLeast)
+        transaction?.excusedOctets = isLast ? min(left, 0) : left
+    }
+
+    mutating func refuseContent(_ reply: Reply, _ actions: inout [ServerAction]) {
+        guard reply == .noRecipients || reply == .resetFirst, transaction?.excusedOctets ?? -1 >= 0 else {
+            return refuse(reply, &actions)
+        }
+        actions.append(.send(reply))
+    }
+
     // MARK: BDAT
 
     mutating func chunk(_ arguments: Octets, _ now: Timestamp, _ actions: inout [ServerAction]) {
@@ -52,7 +79,10 @@ extension ServerSession {
         startMessageClock(now)
         let isLast = marker?.isKeyword("LAST") == true
         guard words.next() == nil, marker == nil || isLast else { return drop(size, .syntax, &actions) }
-        if let reply = chunkRefusal(size) { return drop(size, reply, &actions) }
+        if let reply = chunkRefusal(size) {
+            spendExcuse(on: size, isLast: isLast)
+            return drop(size, reply, &actions)
+        }
         if let opened = transaction, opened.phase == .envelope {
             content = ContentReader(
                 .counted, expectedOctets: max(opened.expectedOctets, isLast ? Int(size) : 0))

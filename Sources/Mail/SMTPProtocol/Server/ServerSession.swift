@@ -59,15 +59,9 @@ package struct ServerSession: Sendable {
         var recipientCount = 0
         /// More recipients were wanted than may be: the receiver has been told.
         var isOverfull = false
-        /// How many refusals of DATA or BDAT do not count as errors. Nil until a RCPT is declined or deferred.
-        var excusesLeft: Int?
-
-        /// A client that pipelines has sent DATA or its chunks before it sees the reply to RCPT.
-        mutating func excuseContent() { excusesLeft = excusesLeft ?? ServerSession.excusesMost }
+        /// How much content may still be refused without an error. Nil until a RCPT is declined or deferred.
+        var excusedOctets: Int?
     }
-
-    /// Enough for 64 MiB in chunks of 64 KiB.
-    static let excusesMost = 1024
 
     enum LineKind: UInt8, Sendable { case command, authCommand, authExchange }
 
@@ -259,7 +253,7 @@ package struct ServerSession: Sendable {
                 state = .droppedChunk(remaining: remaining - UInt64(count), reply)
                 if count < remaining { return index }
                 state = .commands
-                refuse(reply, &actions)
+                refuseContent(reply, &actions)
             }
         }
     }
@@ -399,10 +393,6 @@ package struct ServerSession: Sendable {
         if reply.code == 421 || reply.code == 521 { return end(reply, &actions) }
         actions.append(.send(reply))
         guard reply.isPermanent else { return }
-        if let left = transaction?.excusesLeft, left > 0, reply == .noRecipients || reply == .resetFirst {
-            transaction?.excusesLeft = left - 1
-            return
-        }
         if reply.code == 500 { nonsenseCount += 1 }
         errorCount += 1
         if errorCount >= settings.limits.errorCount { end(.tooManyErrors, &actions) }

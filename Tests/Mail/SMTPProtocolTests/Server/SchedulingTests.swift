@@ -63,17 +63,28 @@ struct DecliningTests {
         #expect(!talk.isClosed)
     }
 
-    @Test("the content that follows a deferred recipient is no error")
-    func deferred() {
+    @Test(
+        "one message after a deferred recipient is no error, but further content is",
+        arguments: ["DATA\r\n", String(repeating: "BDAT 1\r\nx", count: 30) + "BDAT 0 LAST\r\n"])
+    func deferred(content: String) {
         var talk = ServerConversation()
         talk.receive("EHLO client.example\r\n")
         for _ in 0..<30 {
-            talk.receive("MAIL FROM:<a@b.example>\r\nRCPT TO:<later@c.example>\r\nDATA\r\nRSET\r\n")
+            talk.receive("RSET\r\nMAIL FROM:<a@b.example>\r\nRCPT TO:<later@c.example>\r\n" + content)
         }
-        talk.receive("MAIL FROM:<a@b.example>\r\nRCPT TO:<later@c.example>\r\n")
-        talk.receive(String(repeating: "BDAT 1\r\nx", count: ServerSession.excusesMost))
         #expect(!talk.isClosed)
-        talk.receive(String(repeating: "BDAT 1\r\nx", count: 20))
+        talk.receive(String(repeating: content, count: 20))
+        #expect(talk.isClosed)
+    }
+
+    @Test("chunks after a deferred recipient are errors beyond the size of a message")
+    func endlessChunks() {
+        var talk = ServerConversation()
+        talk.receive("EHLO client.example\r\nMAIL FROM:<a@b.example>\r\nRCPT TO:<later@c.example>\r\n")
+        let excused = talk.session.settings.limits.messageOctets / ServerSession.excusedChunkOctetsLeast
+        talk.receive(String(repeating: "BDAT 1\r\nx", count: excused + 19))
+        #expect(!talk.isClosed)
+        talk.receive("BDAT 1\r\nx")
         #expect(talk.isClosed)
     }
 }
