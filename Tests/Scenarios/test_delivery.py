@@ -250,10 +250,26 @@ def test_the_next_holder_of_a_daily_rate_sends_what_is_left_of_it(world):
     assert smarthost.count == 8
 
 
+def send_to_own_mx(world, node, domain):
+    world.dns[domain], world.dns[f"mail.{domain}"] = {"MX": [f"10 mail.{domain}"]}, {"A": [REMOTE]}
+    return node.send_until_final(f"sam@{domain}", "anna@demo.example", HOST)
+
+
+def connections(node):
+    return node.shell("ss", "-Htn", "state", "established", "dst", f"{REMOTE}:25").stdout.count("\n")
+
+
 def test_idle_connections_for_many_domains_do_not_fill_their_one_server(world):
     node = world.node("delivery: {concurrency: {idle-reuse: 5m}}")
     for number in range(40):
-        domain = f"shop{number}.example"
-        world.dns[domain], world.dns[f"mail.{domain}"] = {"MX": [f"10 mail.{domain}"]}, {"A": [REMOTE]}
-        world.remote.wait(node.send_until_final(f"sam@{domain}", "anna@demo.example", HOST))
-    wait_for(lambda: node.shell("ss", "-Htn", "state", "established", "dst", f"{REMOTE}:25").stdout.count("\n") in range(1, 22), "few connections")
+        world.remote.wait(send_to_own_mx(world, node, f"shop{number}.example"))
+    wait_for(lambda: 0 < connections(node) <= 21, "few connections")
+
+
+def test_a_refused_connection_closes_the_idle_ones_of_other_domains(world, monkeypatch):
+    node = world.node("delivery: {concurrency: {idle-reuse: 5m}}")
+    world.remote.wait(send_to_own_mx(world, node, "first.example"))
+    assert connections(node) == 1
+    monkeypatch.setattr(Talk, "run", lambda talk: (talk.say("421 4.7.0 too many connections"), talk.peer.close()))
+    assert send_to_own_mx(world, node, "second.example").accepted
+    wait_for(lambda: connections(node) == 0, "the end of the idle connection")

@@ -1,3 +1,4 @@
+import MailValues
 import QueueEngine
 
 /// On shared hosting, each domain has its own MX name, so many sites are one server. It limits the connections of a client.
@@ -15,13 +16,29 @@ extension DispatchState {
         let server = Server(address: address, source: sites[site].source)
         workers[worker].server = server
         serverWorkers[server, default: []].append(worker)
-        guard let all = serverWorkers[server], all.count > settings.limits.connectionsPerSite else { return }
+        closeIdle(at: server, beside: site, keeping: settings.limits.connectionsPerSite, &effects)
+    }
+
+    /// A server that refuses a connection may have a lower limit, so the idle connections of other sites close.
+    mutating func refusedConnection(of worker: Int, _ effects: inout Effects) {
+        let site = workers[worker].site
+        for address in sites[site].destination.ranks.joined().flatMap(\.addresses) {
+            closeIdle(
+                at: Server(address: "\(address)", source: sites[site].source), beside: site, keeping: 0,
+                &effects)
+        }
+    }
+
+    private mutating func closeIdle(
+        at server: Server, beside site: Int, keeping count: Int, _ effects: inout Effects
+    ) {
+        guard let all = serverWorkers[server], all.count > count else { return }
         let idle = all.filter {
             if case .idle = workers[$0].phase { workers[$0].site != site } else { false }
         }
-        for other in idle.prefix(all.count - settings.limits.connectionsPerSite) {
-            leaveServer(other)
-            close(other, &effects)
+        for worker in idle.prefix(all.count - count) {
+            leaveServer(worker)
+            close(worker, &effects)
         }
     }
 

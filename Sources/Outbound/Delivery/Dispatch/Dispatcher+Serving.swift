@@ -102,6 +102,7 @@ extension Dispatcher {
                     state.blocked(worker, failure.failure.reply, causedBy: nil, &effects)
                     seams.sourceRefused?()
                 }
+                if !failure.failure.isLocalReply { state.refusedConnection(of: worker, &effects) }
                 state.openingFailed(
                     worker, failure.failure, isRefusalByAll: failure.isRefusalByAll, isFinal: failure.isFinal,
                     now: now, &effects)
