@@ -5,7 +5,7 @@ package import SMTPProtocol
 /// Limits for incoming mail, for the whole node and for each session.
 package struct IntakeConfiguration: Sendable, Equatable {
     private static let octetsInFlightUsual = 256 << 20
-    /// Sessions leave so many open files, or half of them, to the store, deliveries and DNS.
+    /// The default reserves this many open files for the store, deliveries and DNS, but at most half of the limit.
     private static let filesReserved = 4096
 
     package var limits = SessionLimits()

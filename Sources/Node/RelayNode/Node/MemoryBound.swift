@@ -63,7 +63,7 @@ struct MemoryBound {
             return [
                 .init(
                     .ok, "\(need), but the machine has \(allowed >> 20) MiB",
-                    advice: "add memory or swap\(saving)")
+                    advice: "add memory\(saving)")
             ]
         }
         return [
@@ -92,18 +92,22 @@ struct MemoryBound {
     }
 
     /// For the log at the start.
-    var warnings: [String] {
+    func warnings(files: Int = .max) -> [String] {
         let intake = configuration.intake
         func values(_ limit: MemoryLimit) -> [String] {
             let buffer = NodePlan.store(configuration.queue, memory: limit).contentBufferOctets
             return [
-                "`limits.sessions` is \(intake.sessions(within: limit))",
+                "`limits.sessions` is \(intake.sessions(within: limit, files: files))",
                 "`limits.octets-in-flight` is \(intake.octetsInFlight(within: limit) >> 20)MiB",
                 "`queue.content-buffer` is \(buffer >> 20)MiB",
             ]
         }
         let shrunk = values(limit).filter { !values(.none).contains($0) }
         let cut = shrunk.isEmpty ? [] : ["because of the memory limit, " + shrunk.joined(separator: ", ")]
-        return cut + problems.map { "\($0.what); \($0.advice ?? "")" }
+        let sessions = intake.sessions(within: limit, files: files)
+        let byFiles =
+            sessions < intake.sessions(within: limit)
+            ? ["because of the limit of \(files) open files, `limits.sessions` is \(sessions)"] : []
+        return cut + byFiles + problems.map { "\($0.what); \($0.advice ?? "")" }
     }
 }

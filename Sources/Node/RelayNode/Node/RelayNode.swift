@@ -157,7 +157,9 @@ package final class RelayNode: Sendable {
             throw .part("dns", error)
         }
         let cutLedger = Self.warning(ledger: store.ledgerReach, configured: configuration.queue.ledgerOctets)
-        let sizes = [Cores.warning, cutLedger].compactMap(\.self) + MemoryBound(configuration).warnings
+        let sizes =
+            [Cores.warning, cutLedger].compactMap(\.self)
+            + MemoryBound(configuration).warnings(files: Privileges.descriptorLimit)
         for warning in resolver.warnings + sizes {
             NodeLog.say("warning: \(warning)")
         }

@@ -30,15 +30,18 @@ import Testing
 
     @Test("the start names the values that have shrunk, and a limit that is enough")
     func warnings() throws {
-        let lines = try bound(mebibytes: 512).warnings
+        let lines = try bound(mebibytes: 512).warnings()
         #expect(lines.first?.contains("`limits.sessions` is 2500") == true)
         #expect(lines.last?.contains("to 1 GiB") == true)
-        #expect(try bound(mebibytes: 4096).warnings.isEmpty)
+        #expect(try bound(mebibytes: 4096).warnings().isEmpty)
+        #expect(
+            try bound(mebibytes: 4096).warnings(files: 4096)
+                == ["because of the limit of 4096 open files, `limits.sessions` is 2048"])
     }
 
     @Test("the start does not name a value that the operator has set")
     func ownValue() throws {
-        let line = try #require(try bound(mebibytes: 512, "limits: {sessions: 20000}").warnings.first)
+        let line = try #require(try bound(mebibytes: 512, "limits: {sessions: 20000}").warnings().first)
         #expect(line.contains("`limits.octets-in-flight` is") && !line.contains("sessions"))
     }
 
