@@ -118,7 +118,7 @@ extension ConfigurationService {
             var choice = ConfigurationShelf.Choice()
             (choice.version, choice.name) = (version, context.cluster.ownMember.name)
             var (plan, report) = try switching.withLock { [choice] _ in
-                let changes = try localChanges(following: shelf.bundle(version))
+                let changes = try localChanges(following: shelf.requireBundle(version))
                 var (plan, report) = host.examine(choice, with: changes)
                 report.revived = try revivedCredentials(by: version, with: changes)
                 return (plan, report)

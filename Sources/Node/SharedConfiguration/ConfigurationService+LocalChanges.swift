@@ -21,7 +21,7 @@ extension ConfigurationService {
 
     private func reloadInTurn(_ host: any ConfigurationHost, _ author: String?) throws -> ConfigurationReport
     {
-        let (choice, bundle) = (choice, shelf.bundle(choice.version))
+        let (choice, bundle) = (choice, try shelf.requireBundle(choice.version))
         var changes = try shelf.localChanges()
         let rest = bundle.map { changes.read(over: $0, ownFile: host.ownFile) } ?? .init()
         var (plan, report) = host.examine(choice, with: changes)

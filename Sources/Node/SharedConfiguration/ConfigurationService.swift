@@ -176,7 +176,7 @@ package final class ConfigurationService: Service {
         for wanted: ConfigurationOrder
     ) throws -> Bool {
         guard let host else { return false }
-        let bundle = shelf.bundle(next.version)
+        let bundle = try shelf.requireBundle(next.version)
         let changes = try localChanges(following: bundle)
         if next.version == current.version, try changes == shelf.localChanges() {
             try settle(wanted, next)

@@ -100,7 +100,9 @@ package struct ConfigurationShelf: Sendable {
         octets(of: version).flatMap(ConfigurationBundle.init)
     }
 
-    package func requireBundle(_ version: String) throws(NodeError) -> ConfigurationBundle {
+    /// Nil only for the node's own file. Use it where a missing bundle would discard something.
+    package func requireBundle(_ version: String) throws(NodeError) -> ConfigurationBundle? {
+        guard !version.isEmpty else { return nil }
         guard let bundle = try checkedOctets(of: version).flatMap(ConfigurationBundle.init) else {
             throw NodeError(
                 "the configuration \(version.prefix(12)) is missing or damaged; "
@@ -133,7 +135,7 @@ package struct ConfigurationShelf: Sendable {
 
     /// Deletes the bundles that are not `kept`, and the unpacked files of those that are not `used`.
     package func prune(keeping kept: Set<String>, using used: Set<String>) {
-        guard let changes = try? localChanges(), let bundles = try? used.subtracting([""]).map(requireBundle)
+        guard let changes = try? localChanges(), let bundles = try? used.compactMap(requireBundle)
         else { return }
         let folders = bundles.flatMap {
             changes.applied(to: $0).inputs.map { Self.folder($0, $1) }

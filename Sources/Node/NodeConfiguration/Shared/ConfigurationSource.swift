@@ -72,12 +72,15 @@ package struct ConfigurationSource: Sendable {
     package func load(
         _ choice: ConfigurationShelf.Choice, from shelf: ConfigurationShelf, with changes: LocalChanges? = nil
     ) throws(ConfigurationError) -> Configuration {
-        guard !choice.version.isEmpty else { return try loadOwn() }
-        let (bundle, places): (ConfigurationBundle, [String: String])
-        do {
-            bundle = try shelf.requireBundle(choice.version)
-            places = try shelf.unpack((changes ?? shelf.localChanges()).applied(to: bundle))
-        } catch { throw Configuration.failure(shelf.path, "\(error)") }
+        let found: ConfigurationBundle?
+        do { found = try shelf.requireBundle(choice.version) } catch {
+            throw Configuration.failure(shelf.path, "\(error)")
+        }
+        guard let bundle = found else { return try loadOwn() }
+        let places: [String: String]
+        do { places = try shelf.unpack((changes ?? shelf.localChanges()).applied(to: bundle)) } catch {
+            throw Configuration.failure(shelf.path, "\(error)")
+        }
         var (files, directory) = (ConfigurationFiles.system, Configuration.directory(of: bundle.path))
         // A file that is not in the bundle must not be taken from a directory of the same name on this machine.
         let below = bundle.withoutFiles

@@ -78,8 +78,9 @@ extension RelayNode {
         let shelf = ConfigurationShelf(dataDirectory: bound.dataDirectory)
         do {
             let choice = try shelf.choice()
-            guard !choice.version.isEmpty else { return try shelf.keep(LocalChanges()) }
-            let bundle = try shelf.requireBundle(choice.version)
+            guard let bundle = try shelf.requireBundle(choice.version) else {
+                return try shelf.keep(LocalChanges())
+            }
             var stored = try shelf.localChanges()
             stored.follow(bundle, ownFile: source.path)
             try shelf.keep(stored)
