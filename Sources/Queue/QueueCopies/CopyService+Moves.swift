@@ -49,7 +49,7 @@ extension CopyService {
     private func settle(
         _ ids: [QueueID], _ move: Envelope.Handover, _ host: any CopyHost
     ) async throws -> Bool {
-        let queued = await queued(ids, after: move)
+        let queued = try await queued(ids, after: move)
         guard let takenBack = await takenBack(of: queued, move) else { return mayGoOn(without: move) }
         try await store.drop(
             await self.queued(queued.filter(takenBack.contains), after: move), for: move.node,
@@ -59,9 +59,9 @@ extension CopyService {
     }
 
     /// † The same id may have arrived again, in a later move.
-    private func queued(_ ids: [QueueID], after move: Envelope.Handover) async -> [QueueID] {
-        await withTaskExecutorPreference(DiskExecutor.shared) {
-            ids.filter { (try? context.store.envelope($0))?.adopted == move }
+    private func queued(_ ids: [QueueID], after move: Envelope.Handover) async throws -> [QueueID] {
+        try await withTaskExecutorPreference(DiskExecutor.shared) {
+            try ids.filter { try context.store.intactEnvelope($0)?.adopted == move }
         }
     }
 
@@ -130,16 +130,16 @@ extension CopyService {
         context.cluster.answer(CopyCall.moved) { [weak self] octets, caller async throws(CallFailure) in
             guard let self, let request = MoveRequest(octets: octets), holder.state.withLock({ $0.isLoaded }),
                 let answer = try? await holder.inTurn(
-                    of: request.receiver, { await self.takeOvers(request, from: caller.id) })
+                    of: request.receiver, { try await self.takeOvers(request, from: caller.id) })
             else { throw CallFailure("it cannot tell yet") }
             return answer.octets
         }
     }
 
-    private func takeOvers(_ request: MoveRequest, from giver: NodeID) async -> SuccessorAnswer {
+    private func takeOvers(_ request: MoveRequest, from giver: NodeID) async throws -> SuccessorAnswer {
         let (move, owner) = (Envelope.Handover(giver, epoch: request.epoch), request.receiver)
         // After a restart, only the queue shows what was taken over.
-        let queued = Set(await queued(request.ids, after: move))
+        let queued = Set(try await queued(request.ids, after: move))
         return holder.state.withLock { state in
             let pending = request.ids.filter {
                 state.pairs[owner]?.copies.places[$0] != nil || state.voids[owner]?.places[$0] != nil

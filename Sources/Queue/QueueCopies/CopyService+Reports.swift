@@ -49,11 +49,14 @@ extension CopyService {
             counts.doubtful = holder.copiesToHold + (store.host?.heldAfterTakeOver ?? 0)
             return counts
         }
-        cluster.answer(CopyCall.queued) { ids, _ in
-            await withTaskExecutorPreference(DiskExecutor.shared) {
-                QueueID.list(ids).filter { (try? records.envelope($0)).map { $0.offered == nil } ?? false }
-                    .flatMap(\.octets)
+        cluster.answer(CopyCall.queued) { ids, _ async throws(CallFailure) in
+            let queued = try? await withTaskExecutorPreference(DiskExecutor.shared) {
+                try QueueID.list(ids).filter {
+                    try records.intactEnvelope($0).map { $0.offered == nil } ?? false
+                }
             }
+            guard let queued, records.isCertain else { throw CallFailure("its store has failed") }
+            return queued.flatMap(\.octets)
         }
         cluster.answer(Self.tellCall) { list, caller async throws(CallFailure) in
             let value = UncopiedRecord(json: list).octets

@@ -88,7 +88,7 @@ extension CopyService {
         }
         for id in request.ids {
             let hasReceipt = try records.record(HeldCopy.self, HeldCopy.key(owner, id))?.isReceipt ?? false
-            let isQueued = (try? records.envelope(id)).map { $0.offered == nil } ?? false
+            let isQueued = try records.intactEnvelope(id).map { $0.offered == nil } ?? false
             if hasReceipt || isQueued { answer.replaced.insert(id) }
         }
         return answer

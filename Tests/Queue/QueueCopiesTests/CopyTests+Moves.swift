@@ -50,6 +50,19 @@ extension CopyTests {
             holder.service.hasCopy(of: Self.id) == (epoch == 8) && owner.service.store.hasRight(to: Self.id))
     }
 
+    @Test("a receiver that cannot read its store does not count a move as settled")
+    func claimWithClosedStore() async throws {
+        try await queue { $0.adopted = .init(giver.id, epoch: 7) }
+        giver.service.answerClaims { ids, _ in Set(ids) }
+        await owner.service.claim([Receipt(Self.id, epoch: 7)], from: giver.id)
+        owner.disk.isClosed = true
+        await owner.service.stepClaims()
+        #expect(!owner.service.store.hasRight(to: Self.id))
+        owner.disk.isClosed = false
+        await owner.service.stepClaims()
+        #expect(try owner.disk.envelope(Self.id) == nil)
+    }
+
     @Test(
         "a receiver goes on without its giver only if the giver cannot have a majority",
         arguments: [true, false])

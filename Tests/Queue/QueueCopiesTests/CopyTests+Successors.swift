@@ -39,6 +39,20 @@ extension CopyTests {
 
     func holds(at node: Node) -> [String]? { node.disk.contents.envelopes[Self.id]?.holds.map(\.by) }
 
+    @Test("a void copy stays while its owner cannot read its store")
+    func ownerWithClosedStore() async throws {
+        try await voidTerm()
+        _ = await owner.service.step(toHolder: holder.id)
+        await work(holder)
+        try #require(holder.service.hasVoidCopy(of: Self.id))
+        owner.disk.isClosed = true
+        for _ in 0..<3 {
+            cluster.clock.advance(by: .seconds(60))
+            await work(holder)
+        }
+        #expect(holder.service.hasVoidCopy(of: Self.id))
+    }
+
     enum OwnerFate: CaseIterable { case runs, dies, isParked, isUnlinked, returnsAfterVerdict }
 
     @Test(

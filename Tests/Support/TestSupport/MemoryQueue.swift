@@ -21,6 +21,7 @@ package final class MemoryQueue: CopyStore {
         var failures: [(error: StoreError, count: Int)] = []
         /// Messages whose contents cannot be read.
         var damaged: Set<QueueID> = []
+        var isClosed = false
         var intakeRefusal: StoreError?
         var deliveryRefusal: StoreError?
         /// Commits wait, as behind a disk that does not answer.
@@ -64,7 +65,13 @@ package final class MemoryQueue: CopyStore {
         set { state.withLock { $0.deliveryRefusal = newValue } }
     }
 
-    package var isCertain: Bool { true }
+    /// As after a failed write: envelopes cannot be read.
+    package var isClosed: Bool {
+        get { state.withLock { $0.isClosed } }
+        set { state.withLock { $0.isClosed = newValue } }
+    }
+
+    package var isCertain: Bool { !isClosed }
 
     /// The next `count` commits fail.
     package func fail(_ count: Int, with error: StoreError) {
@@ -157,7 +164,8 @@ package final class MemoryQueue: CopyStore {
     package func dropChunks(_ id: QueueID, count: UInt32) { state.withLock { $0.contents.pieces[id] = nil } }
 
     package func envelope(_ id: QueueID) throws(StoreError) -> Envelope? {
-        state.withLock { $0.contents.envelopes[id] }
+        guard !isClosed else { throw .sick(detail: "the store is closed") }
+        return state.withLock { $0.contents.envelopes[id] }
     }
 
     package func contentPiece(_ id: QueueID, number: UInt32) throws(StoreError) -> [UInt8]? {

@@ -1,4 +1,5 @@
 import ClusterInterface
+import ClusterSharing
 import HandoverProtocol
 import HostSystem
 import MailValues
@@ -145,8 +146,12 @@ extension CopyHolder {
     private func ask(_ owner: NodeID, about ids: [QueueID]) async -> SuccessorAnswer? {
         let (cluster, timeout) = (context.cluster, CopyCall.holderTimeout)
         let request = SuccessorRequest(owner: owner, ids: ids).octets
-        if let octets = try? await cluster.call(CopyCall.successors, on: owner, request, timeout: timeout) {
-            return SuccessorAnswer(octets: octets)
+        do {
+            return SuccessorAnswer(
+                octets: try await cluster.call(CopyCall.successors, on: owner, request, timeout: timeout))
+        } catch {
+            // † An owner refuses while it cannot rely on its store.
+            guard error.isUnknownCall else { return nil }
         }
         // Version 0.3.0 can only tell which messages it still has.
         let queued = try? await cluster.call(

@@ -134,7 +134,7 @@ extension CopyingStore {
             let done = state.withLock { state in
                 state.ids(of: index).filter { state.entries[$0]?.isSure == true }
             }
-            let present = done.filter { (try? context.store.envelope($0)) != nil }
+            let present = try done.filter { try context.store.intactEnvelope($0) != nil }
             try await drop(
                 present, for: holder, because: "it was finished before this store was restored", host)
         }
@@ -198,7 +198,7 @@ extension CopyingStore {
                     ]
                     finished.remove(envelope.id)
                     // A damaged message is not kept.
-                    guard let first = try? store.requiredPiece(envelope.id, number: 0) else { continue }
+                    guard let first = try store.intactFirstPiece(envelope.id) else { continue }
                     try await store.copyChunks(of: envelope.id, count: envelope.chunkCount, to: copy.id)
                     changes.append(.accept(NewMessage(envelope: copy, content: [first])))
                     kept.append(copy)

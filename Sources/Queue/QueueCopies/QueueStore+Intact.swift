@@ -1,0 +1,19 @@
+import MailValues
+import QueueEngine
+
+/// Reads that skip what is missing or damaged. Any other error may pass, so it must not count as "not there".
+extension QueueStore {
+    func intactEnvelope(_ id: QueueID) throws(StoreError) -> Envelope? {
+        do { return try envelope(id) } catch {
+            guard case .damaged = error else { throw error }
+            return nil
+        }
+    }
+
+    func intactFirstPiece(_ id: QueueID) throws(StoreError) -> [UInt8]? {
+        do { return try contentPiece(id, number: 0) } catch {
+            guard case .damaged = error else { throw error }
+            return nil
+        }
+    }
+}
