@@ -12,6 +12,8 @@ package enum SmallFileError: Error, Equatable, CustomStringConvertible {
     /// The error of the system call that has just failed.
     static var last: SmallFileError { .system(errno: errno) }
 
+    package var isMissing: Bool { self == .system(errno: ENOENT) || self == .system(errno: ENOTDIR) }
+
     package var description: String {
         switch self {
         case .system(let code): String(cString: strerror(code))

@@ -11,7 +11,7 @@ struct EtcdFailures {
     /// Deleting the data does not help if the error contains one of these.
     private static let outerCauses = [
         "bind:", "no space left", "disk quota", "permission denied", "read-only file system",
-        "too many open files",
+        "too many open files", "cannot allocate memory", "out of memory", "resource temporarily unavailable",
         "flag provided", "setpriv:", "tls:", "incompatible", "cannot fetch cluster info", "logged no cause",
     ]
 

@@ -31,7 +31,9 @@ struct EtcdFolder: Sendable {
     func data(of generation: Int64) -> String { "\(path)/\(Self.dataPrefix)\(generation)" }
 
     /// etcd creates its log of entries with one rename, when it becomes a member.
-    func hasData(of generation: Int64) -> Bool { access(data(of: generation) + "/member/wal", F_OK) == 0 }
+    func hasData(of generation: Int64) -> Bool {
+        access(data(of: generation) + "/member/wal", F_OK) == 0 || ![ENOENT, ENOTDIR].contains(errno)
+    }
 
     /// etcd must not be running on what is deleted.
     func eraseData(except generation: Int64?) throws(EtcdFailure) {

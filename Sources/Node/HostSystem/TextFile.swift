@@ -27,7 +27,7 @@ package enum TextFile {
     /// The content of a file of ours, or `make`'s, written with mode 0600, if there is none yet.
     package static func keep(_ path: String, make: () -> [UInt8]) throws(NodeError) -> [UInt8] {
         // On a full disk, version 0.1.0 left an empty file.
-        let kept = access(path, F_OK) == 0 ? try read(path) : []
+        let kept = access(path, F_OK) == 0 || errno != ENOENT ? try read(path) : []
         guard kept.isEmpty else { return kept }
         let octets = make()
         do { try SmallFile(path).replace(with: octets) } catch { throw .part(path, error) }

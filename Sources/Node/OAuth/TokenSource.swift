@@ -105,7 +105,7 @@ final class TokenSource: Sendable {
     }
 
     private func renew() async throws(OAuthFailure) {
-        let refreshToken = grant.refreshToken.map { newestRefreshToken ?? $0 }
+        let refreshToken = grant.refreshToken == nil ? nil : try newestRefreshToken() ?? grant.refreshToken
         let form = [
             "grant_type": refreshToken == nil ? "client_credentials" : "refresh_token",
             "refresh_token": refreshToken, "scope": grant.scope,
@@ -153,9 +153,15 @@ final class TokenSource: Sendable {
         try await grant.client.tokenRequest(grant.url, form, usesBasic: usesBasic).answer(from: send)
     }
 
-    private var newestRefreshToken: String? {
-        state.withLock { $0.unsavedRefreshToken }
-            ?? (try? String(decoding: file.read(limitOctets: JSONObject.tokenOctetsLongest), as: UTF8.self))
+    /// Throws if the stored one cannot be read, because a server may revoke the grant if it gets a used token.
+    private func newestRefreshToken() throws(OAuthFailure) -> String? {
+        if let unsaved = state.withLock({ $0.unsavedRefreshToken }) { return unsaved }
+        do {
+            return String(decoding: try file.read(limitOctets: JSONObject.tokenOctetsLongest), as: UTF8.self)
+        } catch {
+            if error.isMissing { return nil }
+            throw OAuthFailure("the node cannot read the refresh token in \(file.path): \(error)")
+        }
     }
 
     private func saveRefreshToken() throws(OAuthFailure) {

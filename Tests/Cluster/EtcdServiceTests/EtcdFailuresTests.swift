@@ -12,6 +12,7 @@ struct EtcdFailuresTests {
         arguments: [
             ("panic: tocommit(9) is out of range", true),
             ("listen tcp 192.0.2.1:7952: bind: address already in use", false),
+            ("mmap: cannot allocate memory", false),
             ("write wal: no space left on device", false),
             ("etcd ended with signal 9 and logged no cause", false),
         ])

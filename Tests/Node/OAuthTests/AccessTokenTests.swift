@@ -133,6 +133,20 @@ struct AccessTokenTests {
         #expect(server.requests.map { $0["refresh_token"] } == ["first", "r1", "r2", "second"])
     }
 
+    @Test("the used refresh token is not sent while the stored one cannot be read")
+    mutating func unreadableToken() async throws {
+        let (folder, files) = ("/tmp/chappe-test-\(UUID())", FileManager.default)
+        try files.createDirectory(atPath: folder, withIntermediateDirectories: false)
+        defer { try? files.removeItem(atPath: folder) }
+        grant.refreshToken = "first"
+        await start(folder: folder).renewDueTokens()
+        let path = folder + "/" + (try #require(files.contentsOfDirectory(atPath: folder).first))
+        try files.removeItem(atPath: path)
+        try files.createDirectory(atPath: path, withIntermediateDirectories: false)
+        #expect(await dial(start(folder: folder)).contains("cannot read the refresh token"))
+        #expect(server.requests.count == 1)
+    }
+
     @Test("at a server that takes only Basic, an outage is no refusal, and Basic is remembered")
     func onlyBasic() async {
         await confirmation(expectedCount: 2) { refused in

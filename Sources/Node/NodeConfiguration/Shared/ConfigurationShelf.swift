@@ -68,7 +68,7 @@ package struct ConfigurationShelf: Sendable {
 
     private func read(_ name: String, limitOctets: Int) throws(NodeError) -> [UInt8]? {
         do { return try SmallFile("\(path)/\(name)").read(limitOctets: limitOctets) } catch {
-            guard error == .system(errno: ENOENT) else {
+            guard error.isMissing else {
                 throw NodeError("\(path)/\(name) cannot be read: \(error)")
             }
             return nil

@@ -178,12 +178,13 @@ extension Dispatcher {
         // While a hold or a release is being written, the stored envelope is stale. The next attempt catches up.
         if settlement.tellsOfDelay || isRedated, state.withLock({ $0.amending.insert(work.id).inserted }) {
             record.isAmending = true
-            // As it is now: an operator may have held another part of the message meanwhile.
-            var told = (try? seams.store.envelope(envelope.id)) ?? envelope
-            told.acceptedAt = envelope.acceptedAt
-            told.deadline = envelope.deadline
-            if settlement.tellsOfDelay { told.delayNotifiedAt = now }
-            record.changes.append(.amend(told))
+            // It is read again, because an operator may have held another part of the message meanwhile.
+            if var told = try? seams.store.envelope(envelope.id) {
+                told.acceptedAt = envelope.acceptedAt
+                told.deadline = envelope.deadline
+                if settlement.tellsOfDelay { told.delayNotifiedAt = now }
+                record.changes.append(.amend(told))
+            }
         }
         if more.isEmpty {
             record.lines = placeWithPool(of: first).lines(
