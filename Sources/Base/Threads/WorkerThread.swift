@@ -65,10 +65,10 @@ package final class WorkerThread: Sendable {
         return true
     }
 
-    /// Why the system would refuse so many more threads now, or nil. For libraries that abort the process in that case.
+    /// Returns an error text if `count` more threads cannot start now. Some libraries abort the process in that case.
     package static func obstacle(toStarting count: Int) -> String? {
         let end = Semaphore()
-        // A joined thread still counts for a moment.
+        // Two more, because a joined thread still counts against the limit for a moment.
         let wanted = count + 2
         let handles = (0..<wanted).compactMap { _ in create(Body(name: "probe") { end.wait() }) }
         for _ in handles { end.signal() }

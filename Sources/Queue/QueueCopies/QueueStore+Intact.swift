@@ -1,7 +1,7 @@
 import MailValues
 import QueueEngine
 
-/// Reads that skip what is missing or damaged. Any other error may pass, so it must not count as "not there".
+/// Reads that skip what is missing or damaged. They throw any other error, because it can be temporary.
 extension QueueStore {
     func intactEnvelope(_ id: QueueID) throws(StoreError) -> Envelope? {
         do { return try envelope(id) } catch {

@@ -10,7 +10,7 @@ final class ZeroMQContext: @unchecked Sendable {
     init(threads: Int = 1) throws(TransportError) {
         guard Self.encrypts else { throw .noEncryption }
         try ThreadScheduling.check()
-        // One more thread closes the sockets.
+        // libzmq starts its I/O threads, and one that closes sockets.
         if let obstacle = WorkerThread.obstacle(toStarting: threads + 1) {
             throw .libraryFailed(during: "start a thread", detail: obstacle)
         }

@@ -1,7 +1,7 @@
 import MailValues
 import QueueEngine
 
-/// On shared hosting, each domain has its own MX name, so many sites are one server. It limits the connections of a client.
+/// On shared hosting, each domain has its own MX name, so sites can share a server and its connection limit.
 extension DispatchState {
     /// A remote address, as seen from one source address.
     struct Server: Hashable, Sendable {
